@@ -59,6 +59,13 @@ groups:
         # On several machines, the backup of any one folder will do.
         expr: min(anel_backup_age_seconds) > 3600
         annotations: {summary: "the last successful backup is more than an hour old"}
+      - alert: AnelBackupFails
+        expr: anel_backups_failed > 0
+        annotations: {summary: "the last update of a backup of {{ $labels.instance }} has failed; anel status says why"}
+      - alert: AnelBackupFillsDisk
+        expr: anel_backup_blocks_retention == 1
+        for: 15m
+        annotations: {summary: "{{ $labels.instance }} is over its retention limit, because a backup is behind"}
       - alert: AnelUploadTooOld
         expr: min(anel_upload_age_seconds) > 3600
         annotations: {summary: "the last successful off-site upload is more than an hour old"}

@@ -16,6 +16,7 @@
 #include "features/repair/backup_commit.hpp"
 #include "features/repair/ledger_files.hpp"
 #include "ring/ledger/markers.hpp"
+#include "ring/ledger/output/removals.hpp"
 
 namespace anel {
 namespace {
@@ -51,6 +52,13 @@ void narrow_all(int original, int copy, const std::vector<std::string>& names, m
         narrow_all(of_original.get(), inner.get(), list_names(inner.get(), name).value_or(std::vector<std::string>{}),
                    usual);
     }
+}
+
+/// If the oldest files of the source are missing, lets the copy know that it lacks them too.
+Result<void> copy_gap(const LedgerView& from, const OutputReader& output, const Folders& to) {
+    const auto missing = ANEL_TRY(with_permissions_for(from.folders.path, [&] { return output.first_missing(); }));
+    const PermissionsFor writing{to.path};
+    return missing ? record_removal(to, missing->number - 1) : Result<void>{};
 }
 
 }  // namespace
@@ -137,6 +145,7 @@ Result<BackupReport> copy_snapshot(const LedgerSnapshot& snapshot, const LedgerV
     if (const PermissionsFor writing{target}; waits)
         ANEL_TRY(write_manifest_entry(to.anel.get(), snapshot.newest_file()));
     ANEL_TRY(copy_output(snapshot, from, output, 1, to, progress));
+    ANEL_TRY(copy_gap(from, output, to));
     ANEL_TRY(complete_output(snapshot, to));
     ANEL_TRY(copy_rest(snapshot, from, to));
     const PermissionsFor checking{target};

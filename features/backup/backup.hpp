@@ -3,6 +3,7 @@
 
 #include <filesystem>
 
+#include "features/backup/hold.hpp"
 #include "features/repair/repair.hpp"
 
 namespace anel {
@@ -40,8 +41,10 @@ struct BackupReport {
 /// `io_failed` or `sync_failed`.
 /// Also fails like open_to_read() for either folder, or with `try_again` if the source was just replaced, or is a
 /// replica that is behind the backup.
+/// @param hold  if set, it follows the backup. The caller finishes it
 [[nodiscard]] Result<BackupReport> update_backup(const std::filesystem::path& folder,
                                                  const std::filesystem::path& target,
-                                                 const Progress& progress = no_progress, bool verifies = false);
+                                                 const Progress& progress = no_progress, bool verifies = false,
+                                                 BackupHold* hold = nullptr);
 
 }  // namespace anel

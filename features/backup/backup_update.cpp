@@ -218,11 +218,13 @@ Error as_of_backup(Error error, const fs::path& folder) {
 }
 
 /// Stages an update, and commits it.
-Result<BackupReport> update(const fs::path& folder, const Folders& target, const Progress& progress, bool verifies) {
+Result<BackupReport> update(const fs::path& folder, const Folders& target, const Progress& progress, bool verifies,
+                            BackupHold* hold) {
     auto original = ANEL_TRY(hold_original(folder));
     auto& source = original.opened;
     auto old = ANEL_TRY(open_rounds(target.path));
     ANEL_TRY(check_continues(original, *old));
+    if (hold != nullptr) hold->move_to(old->last_round(), old->last_sequence());
     ANEL_TRY(check_source_contents(original.snapshot, source.view(), source.output));
     const auto end = ANEL_TRY(end_of_last_round(old->ledger()));
     verifies = verifies || ANEL_TRY(has_healed_rounds(original, *old));
@@ -261,7 +263,7 @@ Result<void> create_missing_output(const fs::path& target) {
 }  // namespace
 
 Result<BackupReport> update_backup(const fs::path& folder, const fs::path& target, const Progress& progress,
-                                   bool verifies) {
+                                   bool verifies, BackupHold* hold) {
     raise_descriptor_limit();                                   // a snapshot keeps every segment open
     const auto source = ANEL_TRY(open_source(folder)).folders;  // check the source before creating the target
     ANEL_TRY(add_target_folder(target));
@@ -271,21 +273,31 @@ Result<BackupReport> update_backup(const fs::path& folder, const fs::path& targe
     const auto lock = lock_file(folders.data.get(), LockKind::exclusive);  // see folder_lock.hpp
     if (lock == Lock::failed) return io_failure("lock " + target.string(), errno);
     if (lock == Lock::busy) {
-        return unusable(fmt::format("{} is in use by another backup, a node or a repair", target.string()),
-                        "try again when that has finished, or specify another folder");
+        auto busy = unusable(fmt::format("{} is in use by another backup, a node or a repair", target.string()),
+                             "try again when that has finished, or specify another folder");
+        busy.value().error_number = EWOULDBLOCK;
+        return busy;
     }
+    const auto follow = [hold](const BackupReport& report) {
+        if (hold != nullptr) hold->move_to(report.last_round, report.last_sequence);
+        return report;
+    };
     ANEL_TRY(settle_update(target));
     if (!ANEL_TRY(release_if_complete(folders))) {
         folders.data = {};  // the claim takes the lock again
-        return create_backup(source, target, [&] { return copy_first(folder, target, progress); });
+        const auto copy = [&] {
+            if (hold != nullptr) hold->keep_everything();
+            return copy_first(folder, target, progress);
+        };
+        return create_backup(source, target, copy).map(follow);
     }
     ANEL_TRY(create_missing_output(target));
-    auto report = update(folder, folders, progress, verifies);
+    auto report = update(folder, folders, progress, verifies, hold);
     const auto settled = settle_update(target);
     if (!report) return tl::unexpected{as_of_backup(report.error(), folder)};
     ANEL_TRY(Result<void>{settled});
     if (!report->is_unchanged) narrow_permissions(source, folders);
-    return report;
+    return follow(*report);
 }
 
 }  // namespace anel

@@ -13,6 +13,7 @@
 #include "common/files/privilege.hpp"
 #include "common/files/remove_tree.hpp"
 #include "common/text/lines.hpp"
+#include "features/keys/one_time_key.hpp"
 #include "features/repair/backup_commit.hpp"
 #include "features/repair/ledger_files.hpp"
 #include "ring/ledger/markers.hpp"
@@ -21,9 +22,12 @@
 namespace anel {
 namespace {
 
+/// Whether an interrupted command has left this file behind.
+bool is_leftover(const std::string& name) { return is_hidden_name(name) || name.starts_with(one_time_key_prefix); }
+
 bool is_part_of_copy(const std::string& name) {
     return is_text_name(name) || waiting_file(name) || is_ledger_name(name) || name == moving_output ||
-           is_hidden_name(name);
+           is_leftover(name);
 }
 
 }  // namespace
@@ -45,7 +49,7 @@ Result<Descriptor> claim_target(const Folders& target, std::string_view owner) {
     const auto locked = ANEL_TRY(open_folder_to_read(target.path));
     ANEL_TRY(take_exclusive_folder_lock(locked.data.get(), locked));
     auto names = ANEL_TRY(list_names(target.data.get(), path));
-    std::erase_if(names, [](const auto& name) { return is_placeholder(name) || is_hidden_name(name); });
+    std::erase_if(names, [](const auto& name) { return is_placeholder(name) || is_leftover(name); });
     // The ledger is copied first and deleted last. Output without a ledger is therefore the user's.
     const bool is_unfinished = ANEL_TRY(marker_has_text(target, Marker::unfinished, owner));
     if (is_unfinished) std::erase_if(names, std::not_fn(is_part_of_copy));

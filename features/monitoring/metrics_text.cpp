@@ -104,7 +104,7 @@ void put_state(Families& out, const Report& report, const ProcessInfo& process) 
     out.gauge("idempotency_keys", "Number of idempotency keys that the ledger remembers.", node.idempotency_keys);
     if (node.idempotency_window) {
         out.gauge("idempotency_window_seconds",
-                  "Age up to which the idempotency keys of every sender are remembered, once the table has filled up.",
+                  "Age up to which the idempotency keys of every sender are remembered, once there are 100,000.",
                   node.idempotency_window->count());
     }
     out.gauge("clients", "Number of client ids tracked by this node.", node.clients);
@@ -142,6 +142,9 @@ void put_folder(Families& out, const RetentionThread::ScanResult& scan, const No
                   "Time since the start of the last successful anel backup --update of this folder.",
                   scan.backup_age->count());
     }
+    out.gauge("backups_failed", "Number of backups whose last anel backup --update has failed.", scan.failed_backups);
+    out.gauge("backup_blocks_retention", "1 if a file is due for deletion, but an incremental backup still lacks it.",
+              scan.is_held_by_backup);
     if (scan.upload_age) {
         out.gauge("upload_age_seconds",
                   "Time since the start of the last successful off-site upload, or since 1970 if all have failed.",
@@ -186,8 +189,8 @@ void put_transport_counters(Families& out, const TransportCounters& counters) {
     out.counter("connections_refused_total", "Connections closed because the connection limit was reached.",
                 guard.refused);
     out.counter("connections_cut_total", "Connections closed because the memory limit was reached.", guard.cut);
-    out.counter("client_answers_dropped_total",
-                "Responses dropped because the client had disconnected or was not reading.", clients.dropped);
+    out.counter("client_answers_dropped_total", "Responses dropped because the client had disconnected.",
+                clients.dropped);
     out.counter("client_malformed_total", "Client messages dropped because they were not valid requests.",
                 clients.malformed);
     out.counter("control_received_total", "Control messages received from other nodes.", control.received);
@@ -228,8 +231,7 @@ void put_output_feed(Families& out, const FeedMetrics& feed) {
     out.counter("feed_refused_total", "Feed requests rejected.", feed.refused.load());
     out.counter("feed_malformed_total", "Reader messages dropped because they were not valid requests.",
                 feed.malformed.load());
-    out.counter("feed_dropped_total", "Responses dropped because the reader had disconnected or was not reading.",
-                feed.dropped.load());
+    out.counter("feed_dropped_total", "Responses dropped because the reader had disconnected.", feed.dropped.load());
 }
 
 void put_readers(Families& out, const std::vector<ReaderName>& readers, Sequence end) {

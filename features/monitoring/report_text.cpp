@@ -37,8 +37,10 @@ nlohmann::ordered_json timing_json(const Timing& timing) {
 nlohmann::ordered_json readers_json(const std::vector<ReaderName>& readers, Sequence end) {
     auto list = nlohmann::ordered_json::array();
     for (const auto& reader : readers) {
-        list.push_back(
-            {{"name", reader.name}, {"sequence", reader.committed_to.value}, {"behind", reader.behind(end)}});
+        list.push_back({{"name", reader.name},
+                        {"sequence", reader.committed_to.value},
+                        {"behind", reader.behind(end)},
+                        {"backup", reader.is_hold() ? nlohmann::ordered_json(reader.backup) : nullptr}});
     }
     return list;
 }
@@ -63,6 +65,7 @@ std::optional<std::string_view> refuses_because(Readiness readiness) {
         case Readiness::no_sync: return "syncs are not completing; check the disk";
         case Readiness::no_ledger: return "the replicated ledger is not accepting writes";
         case Readiness::no_keys: return "no client can be served; see the node's log for details";
+        case Readiness::no_output: return "another program has changed or deleted output.txt";
         case Readiness::leaving: return "it is shutting down";
     }
     return std::nullopt;

@@ -59,7 +59,7 @@ ReadResult<void> FolderReader::refresh_fully() {
 ReadResult<Bounds> FolderReader::find(const Search& search) {
     ANEL_TRY(refresh_fully());
     const auto& identity = rounds_->ledger().file.identity();
-    const Sequence oldest = std::min(ANEL_TRY(rounds_->output().oldest()).base_sequence, end()).next();
+    const Sequence oldest = std::min(ANEL_TRY(rounds_->output().first_kept()).base_sequence, end()).next();
     auto found = std::optional{SequenceRange{{1}, end()}};
     if (search.since != 0 || search.until != 0) found = ANEL_TRY(find_by_time(*rounds_, search));
     if (!found) {

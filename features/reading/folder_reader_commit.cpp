@@ -68,6 +68,7 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
         return read_failure(ReadFault::malformed, good.error().message());
     ANEL_TRY(refresh());
     auto found = ANEL_TRY(find_reader(rounds_->ledger().folders, name));
+    if (found && found->is_hold()) return refuse_name(name, "is the hold of a backup: choose another name");
     if (found && found->committed_to > end())
         ANEL_TRY(refresh(found->committed_to));  // another process may have just advanced the cursor
     // Reject a cursor that is past the end. Otherwise the reader would silently skip new messages until the ledger
@@ -93,7 +94,7 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
         ANEL_TRY(check_name_limit(name, all, user));
         // Start no earlier than the oldest remaining file. A cursor in a deleted file could never advance, and would
         // block retention forever.
-        const Sequence first = std::max(done, std::min(ANEL_TRY(rounds_->output().oldest()).base_sequence, end()));
+        const Sequence first = std::max(done, std::min(ANEL_TRY(rounds_->output().first_kept()).base_sequence, end()));
         const auto made = make_reader(folders, {name, first, user.key});
         if (!made) return cannot_commit(name, made.error(), user);
         found = ANEL_TRY(find_reader(folders, name));  // another process may have created it first

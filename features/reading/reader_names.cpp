@@ -6,9 +6,9 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstring>
+#include <functional>
 
 #include "common/files/durable_file.hpp"
 #include "common/files/mapped_page.hpp"
@@ -23,6 +23,9 @@ constexpr const char* readers_path = ".anel/readers";
 constexpr std::size_t sequence_counter = 0;
 constexpr std::size_t key_offset = 8;
 constexpr std::size_t key_bytes = 40;
+constexpr std::size_t round_counter = 7;
+constexpr std::size_t backup_offset = 64;
+constexpr std::size_t backup_bytes = 1024;  ///< the path serves only to name the backup in messages
 
 std::string reader_file(const std::string& name) { return fmt::format("{}/{}", readers_folder, name); }
 std::string reader_path(const std::string& name) { return fmt::format("{}/{}", readers_path, name); }
@@ -47,9 +50,17 @@ Result<std::optional<MappedPage>> map_reader(int fd, const std::string& name, bo
 Result<ReaderName> read_reader(int fd, const std::string& name) {
     const auto page = ANEL_TRY(map_reader(fd, name, false));
     if (!page) return ReaderName{name, {}, {}};
-    std::array<char, key_bytes + 1> key{};
-    ANEL_TRY(read_at(fd, std::as_writable_bytes(std::span{key}).first(key_bytes), key_offset, reader_path(name)));
-    return ReaderName{name, {page->load(sequence_counter)}, key.data()};
+    Bytes bytes(backup_offset + backup_bytes);
+    ANEL_TRY(read_at(fd, bytes, 0, reader_path(name)));
+    const auto text_at = [&](std::size_t offset, std::size_t size) {
+        const auto field = as_text(bytes).substr(offset, size);
+        return std::string{field.substr(0, field.find('\0'))};
+    };
+    return ReaderName{name,
+                      {page->load(sequence_counter)},
+                      text_at(key_offset, key_bytes),
+                      text_at(backup_offset, backup_bytes),
+                      {page->load(round_counter)}};
 }
 
 /// After a failed sync, Linux marks the page as clean and the next sync skips it. To dirty the page again, this first
@@ -115,6 +126,8 @@ Result<void> make_reader(const Folders& folders, const ReaderName& reader) {
     Bytes page(MappedPage::bytes);
     std::memcpy(page.data(), &reader.committed_to.value, sizeof reader.committed_to.value);
     std::memcpy(page.data() + key_offset, reader.key.data(), std::min(reader.key.size(), key_bytes));
+    std::memcpy(page.data() + round_counter * sizeof(Round), &reader.round.value, sizeof(Round));
+    std::memcpy(page.data() + backup_offset, reader.backup.data(), std::min(reader.backup.size(), backup_bytes));
     ANEL_TRY(file.append({page}));
     ANEL_TRY(file.publish(reader.name));
     return {};
@@ -125,7 +138,8 @@ Result<void> sync_reader_names(const Folders& folders) {
     return folder.valid() ? fsync_folder(folder.get(), readers_path) : Result<void>{};
 }
 
-Result<std::optional<Sequence>> raise_reader(const Folders& folders, const std::string& name, Sequence committed_to) {
+Result<std::optional<Sequence>> raise_reader(const Folders& folders, const std::string& name, Sequence committed_to,
+                                             Round round) {
     const auto fd = ANEL_TRY(open_reader(folders, name, O_RDWR));
     if (!fd.valid()) return std::nullopt;
     auto page = ANEL_TRY(map_reader(fd.get(), name, true));
@@ -134,6 +148,7 @@ Result<std::optional<Sequence>> raise_reader(const Folders& folders, const std::
                        fmt::format("run anel reader remove {}, and restart the reader", name));
     }
     ANEL_TRY(page->raise(sequence_counter, committed_to.value));
+    if (round.value != 0) ANEL_TRY(page->raise(round_counter, round.value));
     return Sequence{page->load(sequence_counter)};
 }
 
@@ -148,8 +163,9 @@ Result<bool> remove_reader(const Folders& folders, const std::string& name) {
     return true;
 }
 
-Result<void> copy_readers(const Folders& from, const Folders& to, Sequence end) {
+Result<void> copy_readers(const Folders& from, const Folders& to, Sequence end, bool with_holds) {
     auto readers = ANEL_TRY(list_readers(from));
+    if (!with_holds) std::erase_if(readers, std::mem_fn(&ReaderName::is_hold));
     const PermissionsFor writing{to.path};
     for (auto& reader : readers) {
         reader.committed_to = std::min(reader.committed_to, end);

@@ -5,6 +5,9 @@
 // counter is synced only when retention runs, so a power cut may undo recent commits and cause messages to be delivered
 // again.
 //
+// Each incremental backup has such a file too, called its hold (features/backup/hold.hpp). It also counts rounds,
+// because an update needs even those without messages.
+//
 // All functions can fail with `io_failed`, and those that access a cursor fail like MappedPage::map(). Those that write
 // or sync can also fail with `disk_full` or `sync_failed`.
 #pragma once
@@ -16,6 +19,7 @@
 
 #include "anel/ids.hpp"
 #include "common/files/folder.hpp"
+#include "ring/ledger/output/output_file.hpp"
 
 namespace anel {
 
@@ -35,6 +39,14 @@ struct ReaderName {
     std::string name;
     Sequence committed_to;  ///< the last message handled, or 0 if the file is truncated
     std::string key;        ///< the name of the key that created this reader, if any
+    std::string backup{};   ///< in a hold, the path of the backup
+    Round round{};          ///< in a hold, the backup's last round
+
+    [[nodiscard]] bool is_hold() const { return !backup.empty(); }
+    /// Whether this reader still needs something from before the given output file.
+    [[nodiscard]] bool needs_files_before(const OutputFile& file) const {
+        return is_hold() ? round.value < file.base_round : committed_to < file.base_sequence;
+    }
     /// Returns the number of unhandled messages up to `end`.
     [[nodiscard]] std::uint64_t behind(Sequence end) const {
         return end > committed_to ? end.value - committed_to.value : 0;
@@ -56,13 +68,15 @@ struct ReaderName {
 [[nodiscard]] Result<void> sync_reader_names(const Folders& folders);
 /// Advances a committed cursor. Returns its new value, or nullopt if the reader does not exist.
 /// Also fails with `modified_externally` if the reader's file is damaged.
+/// @param round  only for a hold
 [[nodiscard]] Result<std::optional<Sequence>> raise_reader(const Folders& folders, const std::string& name,
-                                                           Sequence committed_to);
+                                                           Sequence committed_to, Round round = {});
 /// Durably deletes a reader. Returns false if it did not exist.
 [[nodiscard]] Result<bool> remove_reader(const Folders& folders, const std::string& name);
 /// Copies all named readers to another ledger and syncs them. `end` is that ledger's last message, and any cursor
 /// beyond it is moved back to `end`.
 /// Also fails like make_folder().
-[[nodiscard]] Result<void> copy_readers(const Folders& from, const Folders& to, Sequence end);
+/// @param with_holds  whether the backups of `from` will be updated from `to`
+[[nodiscard]] Result<void> copy_readers(const Folders& from, const Folders& to, Sequence end, bool with_holds = false);
 
 }  // namespace anel

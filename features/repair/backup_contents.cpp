@@ -116,7 +116,9 @@ Result<BackupContents::Files> list_side_files(const Folders& backup) {
     const auto clients = ANEL_TRY(clients_with_keys(backup));
     for (const auto& client : clients) names.push_back(fmt::format("{}/{}.key", clients_folder, client));
     const auto readers = ANEL_TRY(list_readers(backup));
-    for (const auto& reader : readers) names.push_back(path_of(reader));
+    for (const auto& reader : readers) {
+        if (!reader.is_hold()) names.push_back(path_of(reader));
+    }
     BackupContents::Files listed;
     if (ANEL_TRY(is_named(backup.anel.get(), clients_folder)))
         listed[clients_folder] = {};  // even an empty clients folder makes the ring require keys

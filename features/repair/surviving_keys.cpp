@@ -47,13 +47,13 @@ Result<std::map<Round, std::uint64_t>> readable_rounds(const Folders& fresh, con
 
 /// Adds keys as if their rounds had been applied in order, so a full table evicts as usual.
 void add_missing(Snapshot& snapshot, std::vector<StoredKey> keys) {
-    keys.insert(keys.end(), snapshot.keys.begin(), snapshot.keys.end());
+    std::ranges::copy(snapshot.keys.to_vector(), std::back_inserter(keys));
     std::set<KeyDigest::Id> seen;
     std::ranges::sort(keys, std::greater{}, &StoredKey::first);  // an evicted key may have been used again
     std::erase_if(keys, [&](const StoredKey& key) { return !seen.insert(key.digest.id()).second; });
     std::ranges::reverse(keys);
     IdempotencyTable table;
-    table.add(keys);
+    table.add(keys, {});
     snapshot.keys = table.all();
     // If the start was lost too, IdempotencyTable::reset() makes a safe estimate.
     if (auto& start_us = snapshot.window_start_us; start_us != 0)
@@ -66,12 +66,13 @@ Result<void> keep_surviving_keys(Snapshot& snapshot, const Folders& old, const F
                                  std::vector<StoredKey> of_copy) {
     const auto output = ANEL_TRY(OutputReader::open_as(manifest, fresh));
     std::set<Round> rounds;
-    for (const auto& key : snapshot.keys) rounds.insert(key.round);
+    auto own = snapshot.keys.to_vector();
+    for (const auto& key : own) rounds.insert(key.round);
     for (const auto& key : of_copy) rounds.insert(key.round);
     const auto readable = ANEL_TRY(readable_rounds(fresh, output, rounds));
     const auto deleted = ANEL_TRY(last_deleted(old, output));
-    std::erase_if(snapshot.keys,
-                  [&](const StoredKey& key) { return key.first > deleted && !readable.contains(key.round); });
+    std::erase_if(own, [&](const StoredKey& key) { return key.first > deleted && !readable.contains(key.round); });
+    snapshot.keys = SharedQueue<StoredKey>(own);
     std::erase_if(of_copy, [&](const StoredKey& key) {
         // The copy may be of a history that was rolled back, in which the round had other messages.
         const auto round = readable.find(key.round);

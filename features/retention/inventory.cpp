@@ -4,6 +4,7 @@
 #include <string>
 
 #include "features/search/word_index.hpp"
+#include "ring/ledger/output/removals.hpp"
 
 namespace anel {
 
@@ -53,6 +54,17 @@ std::uint64_t Inventory::find_missing(const Folders& folders) {
         examine(folders, found.second);
         examine(folders, found.first);
     }
+}
+
+std::uint64_t Inventory::find_missing_oldest(const Folders& folders) {
+    // Retention records a removal before it makes it, so a later look at the record cannot miss one that we have seen.
+    const auto removed = [&] { return removed_up_to(folders.anel.get()).value_or(std::nullopt).value_or(UINT64_MAX); };
+    const auto first = entries_.upper_bound(removed());
+    if (first == entries_.end() || first->first >= range_.newest) return 0;
+    const auto number = first->first;
+    examine(folders, number);
+    const auto found = entries_.find(number);
+    return found != entries_.end() && !found->second.plain && !found->second.archive && number > removed() ? number : 0;
 }
 
 FileNumbers Inventory::review_next(const Folders& folders, std::uint64_t count) {

@@ -39,6 +39,8 @@ public:
 
     /// Returns the number of a rotated file that is missing although an older one exists, or 0.
     [[nodiscard]] std::uint64_t find_missing(const Folders& folders);
+    /// Returns the number of the oldest file that was not deleted on purpose if that is missing, or else 0.
+    [[nodiscard]] std::uint64_t find_missing_oldest(const Folders& folders);
 
     /// The total size of the rotated files and of all indexes, as prune() counts it.
     [[nodiscard]] std::uint64_t bytes() const { return bytes_; }

@@ -16,15 +16,10 @@
 #include "ring/ledger/journal/round_index.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
+#include "ring/ledger/output/removals.hpp"
 
 namespace anel {
 namespace {
-
-/// Returns the slowest reader if it has not yet processed this message.
-std::optional<ReaderName> slowest_before(const std::vector<ReaderName>& readers, Sequence last) {
-    const auto slowest = std::ranges::min_element(readers, {}, &ReaderName::committed_to);
-    return slowest != readers.end() && slowest->committed_to < last ? std::optional{*slowest} : std::nullopt;
-}
 
 std::string permission_text(std::uint64_t file, std::uint64_t limit) { return fmt::format("{} {}\n", file, limit); }
 
@@ -45,17 +40,19 @@ public:
     Result<PruneReport> run() {
         using Obstacle = PruneReport::Obstacle;
         const auto rotated = ANEL_TRY(measure());
+        const auto removed_before = ANEL_TRY(removed_up_to(folders_.anel.get()));
+        if (options_.accepts_gap) accepted_below_ = ANEL_TRY(output_.oldest()).number;
         const auto readers = is_backup_ ? std::vector<ReaderName>{} : ANEL_TRY(list_readers(folders_));
         for (const auto& [number, file] : rotated) {
             const auto& next = manifest_.after(number);
             const bool is_checkpointed = checkpoint_.value > next.base_round;
-            report_.slowest = slowest_before(readers, next.base_sequence);
+            report_.slowest = slowest_before(readers, next);
             const bool is_ready = is_due(number) && is_checkpointed && !report_.slowest;
             const bool is_protected = is_ready && ANEL_TRY(must_protect(number, file));
             if (is_ready && !is_protected && !options_.dry_run && !is_backup_) {
                 // Sync the readers' cursors and check them again. A reader may have just been created. Also, a power
                 // loss could undo an unsynced cursor update, and the reader would then need this file again.
-                report_.slowest = slowest_before(ANEL_TRY(list_durable_readers(folders_)), next.base_sequence);
+                report_.slowest = slowest_before(ANEL_TRY(list_durable_readers(folders_)), next);
                 // Removing many files takes a while, and the operator may raise a limit meanwhile.
                 must_stop_ = must_stop_ || ANEL_TRY(read_settings(folders_)) != stored_;
             }
@@ -71,6 +68,7 @@ public:
                 report_.removed.push_back(
                     {number, file.bytes, manifest_.file(number).base_sequence.next(), next.base_sequence});
             }
+            if (!file.has_text && number > removed_before.value_or(number)) report_.given_up.push_back(number);
             count_as_removed(file);
         }
         if (exceeds(report_.retained_bytes)) report_.obstacle = Obstacle::not_rotated;
@@ -115,7 +113,8 @@ private:
     [[nodiscard]] bool exceeds(std::uint64_t bytes) const { return limits_.bytes != 0 && bytes > limits_.bytes; }
     /// @param number  the oldest remaining file
     [[nodiscard]] bool is_due(std::uint64_t number) const {
-        return number <= old_files_ || exceeds(report_.retained_bytes - (disk_.has_headroom() ? compressible_ : 0));
+        return number <= old_files_ || number < accepted_below_ ||
+               exceeds(report_.retained_bytes - (disk_.has_headroom() ? compressible_ : 0));
     }
     /// Whether a file that is due for deletion must be kept because it is oversized.
     /// @param number  the oldest remaining file
@@ -192,6 +191,10 @@ private:
     /// they never see an output file without its index. Returns false if the output file was already deleted.
     Result<bool> remove(std::uint64_t number) {
         const int data = folders_.data.get();
+        if (ANEL_TRY(removed_up_to(folders_.anel.get()))) {
+            const auto recorded = record_removal(folders_, number);
+            if (!recorded && recorded.error().code != ErrorCode::disk_full) return tl::unexpected{recorded.error()};
+        }
         ANEL_TRY(remove_discarded_text(folders_, number));
         std::vector<Descriptor> removed;
         // The order matters. Deleting the archive last ensures that a concurrent compression cannot recreate it by
@@ -238,6 +241,7 @@ private:
     const PruneOptions& options_;
     RetentionLimits limits_;
     std::uint64_t old_files_;
+    std::uint64_t accepted_below_ = 0;  ///< see PruneOptions::accepts_gap
     DiskSpace disk_;
     std::uint64_t compressible_ = 0;  ///< the part of `retained_bytes` that awaits compression
     PruneReport report_;
@@ -263,7 +267,22 @@ std::uint64_t count_old_files(const Manifest& manifest, std::uint64_t days, Wall
     return 0;
 }
 
+std::optional<ReaderName> slowest_before(const std::vector<ReaderName>& readers, const OutputFile& file) {
+    std::optional<ReaderName> slowest;
+    for (const auto& reader : readers) {
+        if (reader.needs_files_before(file) && (!slowest || reader.committed_to < slowest->committed_to))
+            slowest = reader;
+    }
+    return slowest;
+}
+
 std::string PruneReport::held_text() const {
+    if (slowest->is_hold()) {
+        return fmt::format(
+            "the backup in {} does not have all of {} yet, so that file and all later ones are kept: update it with "
+            "anel backup --update, or give it up with anel reader remove {}",
+            slowest->backup, rotated_name(oldest), slowest->name);
+    }
     return fmt::format(
         "the reader {0} has not read {1} yet, so that file and all later ones are kept: let the reader catch up, or "
         "run anel reader remove {0}",

@@ -21,6 +21,7 @@ struct PruneOptions {
     RetentionLimits limits{};  ///< if neither limit is set, the ledger's limits apply
     WallTime now_us = 0;       ///< the wall-clock time, needed only for `days`
     bool dry_run = false;
+    bool accepts_gap = false;  ///< gives up the oldest files if they are missing, whatever the limits
     /// Set this to false if the output is known to be within the size limit. Files that are within the age limit are then
     /// not measured, so `retained_bytes` is too low.
     bool needs_total = true;
@@ -43,13 +44,14 @@ struct PruneReport {
     /// The reason why the folder still exceeds its limits.
     enum class Obstacle {
         none,
-        reader,       ///< `slowest` has not read the next file to delete
+        reader,       ///< `slowest`, which may be a backup's hold, needs the next file to delete
         checkpoint,   ///< the next file cannot be deleted until a newer checkpoint is written
         compression,  ///< the files may fit once they are compressed
         oversized,    ///< the next file is very large and also contains recent messages; see prune()
         not_rotated,  ///< output.txt alone is too large
     };
-    std::vector<PrunedFile> removed;  ///< the files deleted by this call, oldest first
+    std::vector<PrunedFile> removed;      ///< the files deleted by this call, oldest first
+    std::vector<std::uint64_t> given_up;  ///< the files that were missing already, and no longer count as a gap
     std::uint64_t retained_bytes = 0;
     Obstacle obstacle = Obstacle::none;
     std::uint64_t oldest = 0;  ///< the number of the oldest remaining rotated file, or 0
@@ -65,8 +67,8 @@ struct PruneReport {
 };
 
 /// Deletes the oldest rotated files and their indexes until the output is within its limits. A file is deleted only if
-/// it is older than the latest checkpoint and every named reader has read it. Cursors are synced first, so a power loss
-/// cannot move a reader back into a deleted file. As long as the disk has enough free space, files that are waiting to
+/// it is older than the latest checkpoint and no named reader or backup needs it. Cursors are synced first, so a power
+/// loss cannot move a reader back into a deleted file. As long as the disk has enough free space, files that are waiting to
 /// be compressed do not count toward the size limit.
 ///
 /// A file that was written before the size limit was set can be very large, and deleting it would also delete recent
@@ -76,6 +78,9 @@ struct PruneReport {
 ///
 /// Returns any error from open_to_read() or read_settings(). Can also fail with `io_failed` or `sync_failed`.
 [[nodiscard]] Result<PruneReport> prune(const std::filesystem::path& folder, const PruneOptions& options);
+
+/// Returns the slowest of the readers that still need something from before this file.
+[[nodiscard]] std::optional<ReaderName> slowest_before(const std::vector<ReaderName>& readers, const OutputFile& file);
 
 struct DueText {
     std::uint64_t messages = 0;

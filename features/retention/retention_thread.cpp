@@ -10,8 +10,10 @@
 #include "common/base/thread_name.hpp"
 #include "common/os/log.hpp"
 #include "common/os/priority.hpp"
+#include "features/retention/backup_failures.hpp"
 #include "features/search/word_index.hpp"
 #include "ring/ledger/last_backup.hpp"
+#include "ring/ledger/output/removals.hpp"
 
 namespace anel {
 namespace {
@@ -112,13 +114,26 @@ Result<void> RetentionThread::inspect(ScanResult& result) {
         return !compresses || !status_at(folders.data.get(), rotated_name(one.first).c_str());
     });
 
+    if (Clock::now() >= check_output_at_) {
+        output_fault_ = output_check_.run();
+        check_output_at_ = Clock::now() + wakeup_interval_max * 9 / 10;
+    }
+
     result.warnings = check_settings_(settings_);
+    result.is_output_changed = !output_fault_.empty();
+    if (result.is_output_changed) result.warnings.push_back(output_fault_);
+    const auto failures = ANEL_TRY(list_backup_failures(folders));
+    result.failed_backups = failures.size();
+    std::ranges::copy(failures, std::back_inserter(result.warnings));
     std::ranges::copy(checks_.warnings(), std::back_inserter(result.warnings));
     if (const auto missing = inventory_.find_missing(folders); missing != 0) {
         result.warnings.push_back(
             fmt::format("{} is missing, although older and newer files exist: run anel repair {} --from BACKUP",
                         rotated_name(missing), folder_.string()));
     }
+    if (const auto missing = inventory_.find_missing_oldest(folders); missing != 0)
+        result.warnings.push_back(
+            fmt::format("{}{}: {}", rotated_name(missing), missing_oldest, missing_oldest_hint(folder_)));
     if (result.upload_age && status_at(folders.anel.get(), "offsite-damaged"))
         result.warnings.emplace_back(
             "the off-site repository has failed its check, so it may not be restorable: run restic check");
@@ -186,6 +201,7 @@ Result<PruneReport> RetentionThread::scan(ScanResult& result, const std::stop_to
     }
     const auto& report = pruned_;
     if (report.slowest) result.held = report.held_text();
+    result.is_held_by_backup = report.obstacle == PruneReport::Obstacle::reader && report.slowest->is_hold();
     const bool is_oversized = report.obstacle == PruneReport::Obstacle::oversized;
     if (is_oversized) result.held = report.oversized_text(settings_.retention.bytes);
     if (is_oversized || report.obstacle == PruneReport::Obstacle::reader) {
@@ -199,9 +215,10 @@ RetentionThread::PruneInputs RetentionThread::prune_inputs(const ScanResult& res
                        inventory_.oldest()};
     if (is_near_limit(block_bytes)) inputs.output_bytes = output_.bytes;
     if (is_near_limit(block_bytes) || pruned_.obstacle != PruneReport::Obstacle::none) inputs.times = times_;
-    const auto slowest = std::ranges::min_element(result.readers, {}, &ReaderName::committed_to);
-    if (slowest != result.readers.end() && slowest->committed_to < manifest_.back().base_sequence) {
-        inputs.slowest_file = manifest_.with_sequence(slowest->committed_to.next()).number;
+    if (const auto slowest = slowest_before(result.readers, manifest_.back())) {
+        const auto& file = slowest->is_hold() ? manifest_.with_round(slowest->round.next())
+                                              : manifest_.with_sequence(slowest->committed_to.next());
+        inputs.slowest_file = file.number;
         inputs.slowest = slowest->name;
     }
     return inputs;

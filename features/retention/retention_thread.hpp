@@ -21,6 +21,7 @@
 #include "features/retention/disk_space.hpp"
 #include "features/retention/folder_checks.hpp"
 #include "features/retention/inventory.hpp"
+#include "features/retention/output_check.hpp"
 #include "features/retention/prune.hpp"
 #include "features/retention/removed_files.hpp"
 #include "features/retention/word_indexer.hpp"
@@ -36,6 +37,9 @@ public:
         std::vector<ReaderName> readers;
         std::optional<std::chrono::seconds> backup_age;  ///< the time since the last `anel backup --update`, if any
         std::optional<std::chrono::seconds> upload_age;  ///< the same for the off-site copy
+        std::size_t failed_backups = 0;                  ///< the number of targets whose last update has failed
+        bool is_held_by_backup = false;                  ///< a file is due for deletion, but a backup lacks it
+        bool is_output_changed = false;                  ///< see OutputCheck
         std::string held;                   ///< describes the reader or oversized file that blocks retention, if any
         std::vector<std::string> warnings;  ///< each warning includes a suggested fix
     };
@@ -105,6 +109,9 @@ private:
     OutputSettings settings_;  ///< the settings from the last scan, or the defaults if they could not be read
     FolderChecks checks_;
     Clock::time_point check_at_{};
+    OutputCheck output_check_{folder_};
+    Clock::time_point check_output_at_ = Clock::now() + std::chrono::seconds{1};
+    std::string output_fault_;                ///< the last result of `output_check_`
     std::atomic<std::uint64_t> damaged_ = 0;  ///< the sequence number passed to check_again(), or 0
     Backoff backoff_;
     Clock::time_point compress_at_{};

@@ -4,6 +4,7 @@ import os
 
 from tests.nats.cluster import NatsRing
 from tests.support.process import BINARIES, main, wait_until
+from tests.support.reading import remove_on_purpose
 from tests.support.signing import SigningTest
 
 
@@ -24,7 +25,7 @@ class Signing(SigningTest):
             ring.wait_same(3)
             wait_until(lambda: b"signer" in self.run_ok("reader", "list", ring.data_of(0)), "the name is made")
             for node in ring.nodes:
-                os.unlink(os.path.join(ring.data_of(node.id), "output.000001.txt"))
+                remove_on_purpose(os.path.join(ring.data_of(node.id), "output.000001.txt"))
                 self.assert_passes(ring.data_of(node.id), vouched=[(3, 3)], unvouched=[(1, 2)])
 
 

@@ -73,6 +73,12 @@ def exported(target, suffix="jsonl"):
     return [row for path in sorted(pathlib.Path(target).glob(f"*.{suffix}")) for row in rows_in(path)]
 
 
+def remove_on_purpose(path):
+    path = pathlib.Path(path)
+    (path.parent / ".anel/removed" / path.name.split(".")[1].lstrip("0")).touch()
+    path.unlink()
+
+
 def change(path, old, new):
     """Overwrites the first occurrence of `old` in place, so that the file keeps its inode."""
     with open(path, "r+b") as file:
@@ -112,6 +118,10 @@ class SingleNodeRing(Ring):
 
     def file(self, number):
         return pathlib.Path(self.data, f"output.{number:06}.txt")
+
+    def remove(self, number):
+        """Deletes a rotated file as retention begins to: after recording that, and with its index still there."""
+        remove_on_purpose(self.file(number))
 
     def index(self, number):
         return pathlib.Path(self.data, ".anel", "index", str(number))

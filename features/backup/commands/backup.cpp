@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include "common/cli/console.hpp"
+#include "common/files/errors.hpp"
 #include "common/files/permissions.hpp"
 #include "common/os/clock.hpp"
 #include "common/text/lines.hpp"
@@ -17,6 +18,8 @@
 #include "features/repair/commands/report_json.hpp"
 #include "ring/ledger/last_backup.hpp"
 #include "ring/ledger/markers.hpp"
+#include "ring/ledger/output/removals.hpp"
+#include "ring/ledger/output_settings.hpp"
 
 namespace anel::command {
 namespace {
@@ -97,6 +100,58 @@ Result<void> record_backup(const std::string& folder, std::chrono::sys_seconds b
                : write_backup_time(folders, last_backup_file, begun, report.last_entry);
 }
 
+tl::unexpected<Error> old_damage_error(const BackupReport& report, const BackupFlags& flags) {
+    return modified_externally(fmt::format(
+        "the new messages are backed up, but the backup in {} is damaged: {}. The data folder has no intact copy of "
+        "those messages either. Restore an intact copy of the file, or keep this backup, and back up into a new folder",
+        flags.target, fmt::join(report.damage, "; ")));
+}
+
+/// Updates the backup and its hold, and lets the nodes know whether that has worked.
+Result<BackupReport> update_with_hold(const BackupFlags& flags, const Progress& progress, BackupHold& hold) {
+    auto report = update_backup(flags.folder, flags.target, progress, flags.verify, &hold);
+    if (report)
+        hold.finish(report->damage.empty() ? std::nullopt : std::optional{old_damage_error(*report, flags).value()});
+    // An update that finds its target in use, or its replica behind, has only come at the wrong moment.
+    else if (report.error().error_number != EWOULDBLOCK && report.error().code != ErrorCode::try_again)
+        hold.finish(report.error());
+    return report;
+}
+
+void describe_hold(const BackupHold& hold, const BackupFlags& flags) {
+    if (!hold.created()) return;
+    fmt::print(stderr,
+               "anel backup: from now on, retention and anel prune keep whatever this backup lacks. If you stop "
+               "updating it, release its hold: anel reader remove {} {}\n",
+               *hold.created(), flags.folder);
+    for (const auto& name : hold.others()) {
+        fmt::print(stderr,
+                   "anel backup: an earlier backup at this path still has a hold. Unless you will update that one too, "
+                   "run anel reader remove {} {}\n",
+                   name, flags.folder);
+    }
+}
+
+/// Says what is missing from the data folder, although the backup may have it.
+void warn_of_gap(const std::string& folder) {
+    const auto source = open_to_read(folder);
+    if (const auto missing = source ? source->output.first_missing().value_or(std::nullopt) : std::nullopt) {
+        fmt::print(stderr, "anel backup: in the original, {}{}: {}\n", rotated_name(missing->number), missing_oldest,
+                   missing_oldest_hint(folder));
+    }
+}
+
+/// Returns the exit code for a backup that has no hold. That is a failure if retention may delete what it lacks.
+int report_missing_hold(const std::string& folder, const Error& why) {
+    const auto source = open_to_read(folder);
+    const bool may_delete = source && read_settings(source->folders).value_or(OutputSettings{}).retention.any();
+    fmt::print(stderr,
+               "anel backup: the backup is complete, but retention will not wait for its next update: {}. The command "
+               "must be able to write to {}\n",
+               why.cause, folder);
+    return may_delete && why.code != ErrorCode::disk_full ? exit_incomplete : exit_success;
+}
+
 }  // namespace
 
 int run_backup(const BackupFlags& flags) {
@@ -104,26 +159,23 @@ int run_backup(const BackupFlags& flags) {
     const auto begun = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
     const auto lag = why_not_current(flags.folder);
     ProgressLine progress{"backup"};
-    const auto report = flags.update ? update_backup(flags.folder, flags.target, progress.callback(), flags.verify)
+    BackupHold hold{flags.folder, flags.target};
+    const auto report = flags.update ? update_with_hold(flags, progress.callback(), hold)
                                      : backup(flags.folder, flags.target, progress.callback());
     progress.clear();
+    if (report) print_report(*report, flags, lag.empty());
+    std::fflush(stdout);
+    describe_hold(hold, flags);
     if (!report) return fail("backup", report.error());
-    print_report(*report, flags, lag.empty());
     warn_if_moved("backup", flags.folder);
     if (const auto* gap = report->check.find(FindingKind::file_missing)) {
         fmt::print(stderr, "anel backup: in both the backup and the original, {}\n", gap->line());
+    } else {
+        warn_of_gap(flags.folder);
     }
     if (!report->is_intact()) return fail("backup", damaged_copy_error(flags.folder).value());
-    if (!report->damage.empty()) {
-        return fail(
-            "backup",
-            fmt::format(
-                "the new messages are backed up, but the backup in {} is damaged: {}. The data folder has no intact "
-                "copy of those messages either. Restore an intact copy of the file, or keep this backup, and back up "
-                "into a new folder",
-                flags.target, fmt::join(report->damage, "; ")),
-            exit_incomplete);
-    }
+    if (!report->damage.empty())
+        return fail("backup", old_damage_error(*report, flags).value().message(), exit_incomplete);
     if (!lag.empty()) {
         fmt::print(
             stderr,
@@ -134,7 +186,7 @@ int run_backup(const BackupFlags& flags) {
         fmt::print(stderr, "anel backup: the backup is complete, but anel status will not show its age: {}\n",
                    recorded.error().cause);
     }
-    return exit_success;
+    return hold.error() ? report_missing_hold(flags.folder, *hold.error()) : exit_success;
 }
 
 int run_migrate(const MigrateFlags& flags) {

@@ -12,6 +12,7 @@
 #include "features/reading/durable_rounds.hpp"
 #include "features/reading/read_only_backup.hpp"
 #include "features/reading/reader_names.hpp"
+#include "features/retention/backup_failures.hpp"
 
 namespace anel::command {
 namespace {
@@ -33,11 +34,17 @@ Result<void> print_readers(OpenedLedger opened, const ReaderFlags& flags) {
     constexpr std::string_view row = "{:<{}}  {:>12}  {:>12}  {}\n";
     if (!flags.json) fmt::print(row, "READER", width, "SEQUENCE", "BEHIND", "KEY");
     for (const auto& reader : readers) {
-        const auto& [name, committed_to, key] = reader;
+        const auto& [name, committed_to, key, backup, round] = reader;
         const auto behind = reader.behind(rounds.last_sequence());
-        list.push_back({{"name", name}, {"sequence", committed_to.value}, {"behind", behind}, {"key", nullptr}});
+        list.push_back({{"name", name},
+                        {"sequence", committed_to.value},
+                        {"behind", behind},
+                        {"key", nullptr},
+                        {"backup", nullptr}});
         if (!key.empty()) list.back()["key"] = key;
-        if (!flags.json) fmt::print(row, name, width, committed_to.value, behind, key.empty() ? "-" : key);
+        if (reader.is_hold()) list.back()["backup"] = backup;
+        const auto owner = reader.is_hold() ? fmt::format("- (the backup in {})", backup) : key;
+        if (!flags.json) fmt::print(row, name, width, committed_to.value, behind, owner.empty() ? "-" : owner);
     }
     if (flags.json) print_json({{"readers", list}});
     return {};
@@ -55,7 +62,8 @@ Result<void> do_reader_action(ReaderFlags flags) {
     auto opened = ANEL_TRY(open_to_read(flags.data));
     if (flags.action == "list") return print_readers(std::move(opened), flags);
     ANEL_TRY(check_not_backup(opened.folders));
-    if (check_reader_name(flags.name) && ANEL_TRY(remove_reader(opened.folders, flags.name))) return {};
+    if (check_reader_name(flags.name) && ANEL_TRY(remove_reader(opened.folders, flags.name)))
+        return clear_backup_failures(opened.folders);
     return failure(
         ErrorCode::bad_configuration,
         fmt::format("{} has no reader '{}'; anel reader list shows the existing readers", flags.data, flags.name));
@@ -78,6 +86,7 @@ Command reader_command() {
     command.footer =
         "Use --reader with anel read or anel watch to create a reader. SEQUENCE is the last message it has processed;\n"
         "retention keeps all later ones until the reader is removed. Removing a running reader makes it fail.\n"
+        "Each target of anel backup --update has a reader too, called its hold. Remove it if you give the backup up.\n"
         "Exit codes: 0 success, 1 a file cannot be read or deleted, 2 usage error, or no such reader or ledger.\n\n"
         "Example:\n"
         "  anel reader list shared_data";

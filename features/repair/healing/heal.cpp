@@ -41,7 +41,7 @@ Result<void> heal_files(const Healing& healing) {
     for (const auto& file : healing.output.manifest()) {
         if (file.base_round > healing.mark.round.value) break;
         // Check this for each file, because retention may be running.
-        if (ANEL_TRY(healing.output.is_removed(file)) && ANEL_TRY(healing.output.oldest()).number > file.number)
+        if (ANEL_TRY(healing.output.is_removed(file)) && ANEL_TRY(healing.output.first_kept()).number > file.number)
             continue;
         // The index comes first, because it has the checksums of the text. One failure must not keep other files damaged.
         const auto healed = indexes.heal(file).and_then([&] { return heal_text(healing, file); });

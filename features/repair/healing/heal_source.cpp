@@ -44,7 +44,7 @@ std::optional<IndexEntry> HealSource::entry(Round round, const IndexEntry& befor
 }
 
 std::vector<StoredKey> HealSource::keys() const {
-    auto keys = journal_.checkpoint ? journal_.checkpoint->snapshot.keys : std::vector<StoredKey>{};
+    auto keys = journal_.checkpoint ? journal_.checkpoint->snapshot.keys.to_vector() : std::vector<StoredKey>{};
     for (const auto& [round, record] : journal_.records)
         keys.insert(keys.end(), record.keys.begin(), record.keys.end());
     return keys;

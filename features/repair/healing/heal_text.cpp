@@ -14,6 +14,7 @@
 #include "features/retention/disk_space.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 #include "ring/ledger/output/output_writer.hpp"
+#include "ring/ledger/output/removals.hpp"
 #include "ring/ledger/output/unreadable.hpp"
 #include "ring/ledger/output_settings.hpp"
 
@@ -106,7 +107,7 @@ private:
     [[nodiscard]] bool is_archive() const { return name_ == archive_name(file_.number); }
     /// Whether retention has deleted the file since we started.
     [[nodiscard]] Result<bool> is_gone() const {
-        return !healing_.is_backup && ANEL_TRY(output_.oldest()).number > file_.number;
+        return !healing_.is_backup && ANEL_TRY(output_.first_kept()).number > file_.number;
     }
     /// Whether anything follows the text that the ring wrote.
     [[nodiscard]] bool has_extra() const {
@@ -195,11 +196,12 @@ private:
         return error == 0;
     }
 
-    /// Retention deletes files in order. If an older file still exists once the copy has its name, retention has yet to
-    /// get here. Otherwise, it may have passed, so we delete the copy in its place.
+    /// Retention deletes files in order. If an older file still exists once the copy has its name, or if no removal of
+    /// this one is recorded, retention has yet to get here. Otherwise, it may have passed, so we delete the copy in its place.
     Result<bool> fill_gap(NewFile& copy) const {
         if (!ANEL_TRY(copy.publish(name_))) return false;
         if (ANEL_TRY(output_.oldest()).number < file_.number) return true;
+        if (ANEL_TRY(removed_up_to(healing_.view.folders.anel.get())).value_or(UINT64_MAX) < file_.number) return true;
         for (const auto& name :
              {rotated_name(file_.number), temporary_archive_name(file_.number), archive_name(file_.number)})
             sys::unlink(data_, name.c_str());

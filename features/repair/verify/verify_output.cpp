@@ -12,6 +12,7 @@
 #include "features/search/word_index.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
+#include "ring/ledger/output/removals.hpp"
 
 namespace anel {
 namespace {
@@ -148,6 +149,13 @@ Result<void> verify_manifest(const Folders& folders, const OutputReader& output,
         } else if (*size > bytes) {
             add_extra(fmt::format("{} has {}, but the ring wrote {}", name, plural(*size, "byte"), bytes));
         }
+    }
+    if (const auto missing = gone ? ANEL_TRY(output.first_missing()) : std::nullopt) {
+        report.add({.kind = FindingKind::file_missing,
+                    .text = describe_rotated(manifest, missing->number) + std::string{missing_oldest},
+                    .hint = missing_oldest_hint(folders.path)});
+        report.removed_files = missing->number - 1;
+        report.removed_bytes = missing->base;
     }
     return {};
 }

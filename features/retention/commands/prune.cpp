@@ -39,6 +39,7 @@ Result<RetentionLimits> retention_limits_of(const PruneFlags& flags) {
     if (!flags.bytes.empty()) given["retention_bytes"] = flags.bytes;
     if (!flags.days.empty()) given["retention_days"] = flags.days;
     auto settings = ANEL_TRY(with_values({}, {"flag", given}));
+    bool has_gap = false;
     if (given.empty()) {
         const auto ledger = ANEL_TRY(open_to_read(flags.folder));
         if (ANEL_TRY(has_marker(ledger.folders, Marker::backup))) {
@@ -46,14 +47,19 @@ Result<RetentionLimits> retention_limits_of(const PruneFlags& flags) {
                            "specify --retention-bytes or --retention-days");
         }
         settings = ANEL_TRY(read_settings(ledger.folders));
+        has_gap = ANEL_TRY(ledger.output.first_missing()).has_value();
     }
-    if (settings.retention.any()) return settings.retention;
+    if (settings.retention.any() || has_gap) return settings.retention;
     return failure(ErrorCode::bad_configuration, "no limit is set", "specify --retention-bytes or --retention-days");
 }
 
 Result<PruneReport> prune_manually(const PruneFlags& flags, RetentionLimits limits) {
     using namespace std::chrono_literals;
-    const PruneOptions options{.limits = limits, .now_us = moment_now().wall_us, .dry_run = flags.dry_run, .pause = [] {
+    const PruneOptions options{.limits = limits,
+                               .now_us = moment_now().wall_us,
+                               .dry_run = flags.dry_run,
+                               .accepts_gap = !flags.has_limits(),
+                               .pause = [] {
                                    sleep_for(10ms);
                                    return true;
                                }};
@@ -67,7 +73,8 @@ Result<PruneReport> prune_manually(const PruneFlags& flags, RetentionLimits limi
     }
     // A rotated file cannot be deleted until a checkpoint covers it. Wait briefly for that checkpoint, in case the user
     // has just run `anel rotate`.
-    const PruneOptions trial{.limits = options.limits, .now_us = options.now_us, .dry_run = true};
+    const PruneOptions trial{
+        .limits = options.limits, .now_us = options.now_us, .dry_run = true, .accepts_gap = options.accepts_gap};
     for (const auto until = steady_now() + 2s; steady_now() < until; sleep_for(20ms)) {
         if (ANEL_TRY(prune(flags.folder, trial)).obstacle != PruneReport::Obstacle::checkpoint) break;
     }
@@ -119,6 +126,10 @@ int run_prune(const PruneFlags& flags) {
     if (!report) return fail("prune", report.error());
     const auto obstacle = obstacle_text(*report, *limits);
     const auto age = oldest_age_days(flags.folder, *report);
+    for (const auto number : report->given_up) {
+        fmt::print(flags.json ? stderr : stdout, "{} {}, which was missing\n",
+                   flags.dry_run ? "would give up" : "gave up", rotated_name(number));
+    }
     auto removed = nlohmann::json::array();
     for (const auto& [number, bytes, first, last] : report->removed) {
         const auto name = rotated_name(number);
@@ -158,8 +169,9 @@ Command prune_command() {
     command.add("--dry-run", &flags->dry_run, "Show what would be deleted");
     command.add("--json", &flags->json, "Print the report as JSON");
     command.footer =
-        "Safe while the ring runs. Deletes only whole rotated files that all named readers have read.\n"
-        "Without a limit option, the ledger's own limits apply (see anel settings).\n"
+        "Safe while the ring runs. Deletes only whole rotated files that no named reader or incremental backup needs.\n"
+        "Without a limit option, the ledger's own limits apply (see anel settings), and if the oldest files were\n"
+        "deleted by hand, they no longer count as a gap.\n"
         "With a limit option, this is also the way to drop old files from a backup.\n"
         "Exit codes: 0 the folder is within the limits, 1 the folder still exceeds a limit (for example, because\n"
         "a reader is behind) or a file cannot be deleted, 2 usage error or no ledger.\n\n"

@@ -89,9 +89,12 @@ class Guides(unittest.TestCase):
     def test_freeing_disk_space_keeps_a_copy_of_each_deleted_message(self):
         copy, *rest = (text.replace("-bytes 1G", "-bytes 64K") for text in sessions("disk-space"))
         # The last message arrives after the first copy is made.
-        self.play("$ anel settings --compress off\n$ seq 2999 | anel send -\n", copy, "$ anel send 3000\n", *rest)
+        self.play("$ anel settings --compress off\n$ seq 2999 | anel send -\n", copy, "$ anel send 3000\n")
+        self.places["backup-3f2a91c4-77e0b1d2"], = os.listdir(f"{self.ring.data}/.anel/readers")
+        self.play(*rest)
+        self.assertEqual(os.listdir(f"{self.ring.data}/.anel/readers"), [])
         self.assertEqual(self.player.run(f"anel read {self.ring.folder}/anel --raw")[0].split(), [str(n) for n in range(1, 3001)])
-        self.play("$ anel send next\n$ anel read --raw\nnext\n")
+        self.play("$ anel send next\n$ anel read --raw\n3000\nnext\n")
 
     def test_a_moved_folder_keeps_its_messages_keys_and_readers(self):
         self.send()

@@ -11,7 +11,7 @@ import unittest
 
 from tests.integration.docs import guide_runner
 from tests.integration.docs.common import BINARIES, REPOSITORY, TIMEOUT, free_ports
-from tests.support.ring import Ring
+from tests.support.ring import Ring, wait_until
 
 PAGE = (REPOSITORY / "docs" / "guides" / "reading.md").read_text(encoding="utf-8").split("\n## In a program")[0]
 REFERENCE = (REPOSITORY / "docs" / "reference" / "reading.md").read_text(encoding="utf-8")
@@ -71,6 +71,7 @@ class Reading(unittest.TestCase):
         port, = free_ports(1)
         self.start(ANEL_FEED_PORT=str(port))
         self.shell("anel send removed; anel rotate; anel send one two; rm shared_data/output.000001.txt")
+        wait_until(lambda: self.shell("anel prune >/dev/null 2>&1; anel read --raw 2>&1; true") == "one\ntwo\n", "the file is given up")
         protocol = (REPOSITORY / "docs" / "reference" / "protocol.md").read_text(encoding="utf-8")
         program, = blocks(protocol.split("# Part 3")[1], "python")
         with subprocess.Popen(["timeout", str(TIMEOUT), sys.executable, "-c", program.replace("7001", str(port))],

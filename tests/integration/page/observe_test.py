@@ -196,6 +196,8 @@ class Observe(unittest.TestCase):
             'anel_sequence{instance="a"}': "0+1x400",
             'anel_backup_age_seconds{instance="a"}': "0+10x400",
             'anel_upload_age_seconds{instance="a"}': "0+10x400",
+            'anel_backups_failed{instance="a"}': "0x5 1x60",
+            'anel_backup_blocks_retention{instance="a"}': "0x5 1x400",
             'anel_reader_sequence{instance="a",reader="stuck"}': "0x400",
             'anel_reader_sequence{instance="a",reader="a little late"}': "0x9 0+1x390",
         }
@@ -203,7 +205,8 @@ class Observe(unittest.TestCase):
                   "AnelCopyMissing": "130s", "AnelWarning": "130s", "AnelAcksSlow": "70s", "AnelSessionsFilling": "70s",
                   "AnelNotDurable": "100s", "AnelDiskFull": "70s", "AnelViewsChange": "70s", "AnelRejects": "70s",
                   "AnelBackupTooOld": "62m", "AnelGatewayRefuses": "70s", "AnelGatewayHandshakesFail": "70s", "AnelGatewayHolds": "110s",
-                  "AnelUploadTooOld": "62m", "AnelReaderBehind": "62m", "AnelDiskFilling": "130s", "AnelClockWrong": "130s"}
+                  "AnelUploadTooOld": "62m", "AnelReaderBehind": "62m", "AnelDiskFilling": "130s", "AnelClockWrong": "130s",
+                  "AnelBackupFails": "70s", "AnelBackupFillsDisk": "17m"}
         named = re.findall(r"alert: (\w+)", read("compose", "observe", "alarms.yml"))
         self.assertEqual(set(named), set(sounds))
         rules = os.path.join(OBSERVE, "alarms.yml")

@@ -54,7 +54,7 @@ class Update(WithRing):
                 send.stdin.flush()
                 if turn % 3 == 1:
                     self.anel("rotate")
-                report = json.loads(self.update("--json"))
+                report = json.loads(self.ring.anel("backup", "--update", self.data, self.backup, "--json").stdout)
                 self.assertEqual(report["updated_from"], ends[-1])
                 ends.append(report["last_sequence"])
         self.assertIn(f"anel verify {self.backup} checks everything", self.update())

@@ -88,7 +88,7 @@ class Gaps(ReadingTest):
         cursor = pathlib.Path(ring.folder, "cursor")
         self.run_ok("read", ring.data, "--count", 12, "--cursor-file", cursor)
         for number in 1, 2:
-            ring.file(number).unlink()
+            ring.remove(number)
         self.assert_gap(ring, 1, 12, 20, "output.000001.txt to output.000002.txt are not there")
         for place in (["--cursor", third["cursor"]], ["--until", third["time"]],
                       ["--until", third["time"], "-n", 1], ["--offset", 0], ["--offset", 30]):
@@ -119,7 +119,7 @@ class Gaps(ReadingTest):
     def test_a_node_keeps_writing_after_the_last_rotated_file_is_replaced(self):
         ring = self.filled(0)
         ring.rotate()
-        ring.file(1).unlink()
+        ring.remove(1)
         ring.file(1).symlink_to("nothing")
         self.assertIn("files were removed: sequences 1 to 2", run("export", ring.data, ring.rows)[2])
         ring.file(1).unlink()
@@ -135,7 +135,7 @@ class Gaps(ReadingTest):
         self.assert_fails(run("read", ring.data, "--raw", "--cursor-file", cursor), 1,
                           f"sequences 7 to 12 .*remove {cursor} and use", numbered(1, 6))
         self.assert_fails(run("export", ring.data, ring.rows), 1, "sequences 7 to 12", [b"output.000001.jsonl: 6 rows"])
-        ring.file(1).unlink()  # now the second one is no hole, but this target still needs it
+        ring.remove(1)  # now the second one is no hole, but this target still needs it
         self.assert_fails(run("export", ring.data, ring.rows), 1, "sequences 7 to 12")
         shutil.copy(aside, ring.data)
         self.assertEqual(self.run_ok("read", ring.feed(0), "--raw", "--cursor-file", cursor), lines(numbered(7, 20)))
@@ -166,7 +166,7 @@ class Histories(ReadingTest):
         self.assert_refused(other, self.cursor_of(ring), "sequence 8 of ledger .*another ring")
         self.run_ok("export", ring.data, ring.rows)
         self.assert_fails(run("export", other.data, ring.rows), 1, "at or before sequence 1[.].*specify a new folder")
-        other.file(1).unlink()
+        other.remove(1)
         self.assert_fails(run("export", other.data, ring.rows), 1, "at or before sequence 1[.].*specify a new folder")
         self.assertEqual(os.listdir(ring.rows), ["output.000001.jsonl"])
 

@@ -10,7 +10,7 @@ import signal
 import subprocess
 
 from tests.support.process import ANELD, SEED, TIMEOUT, main, wait_until
-from tests.support.reading import ReadingTest, SingleNodeRing, change, numbered, run
+from tests.support.reading import ReadingTest, SingleNodeRing, change, numbered, remove_on_purpose, run
 
 
 def texts(folder):
@@ -51,7 +51,7 @@ class Mirror(ReadingTest):
         self.wait_for_copy(ring)
         ring.rotate()
         self.wait_for_copy(ring)
-        ring.file(1).unlink()
+        ring.remove(1)
         self.wait_for_copy(ring)
         mirror.send_signal(signal.SIGSTOP)
         ring.write([b"the last"])
@@ -89,6 +89,17 @@ class Mirror(ReadingTest):
         (ring.rows / "output.txt").rename(ring.rows / "output.000001.txt")
         self.assertEqual(self.copy_once(ring), "")
 
+    def test_the_mirror_keeps_a_file_that_was_deleted_by_hand(self):
+        ring = self.filled(2)
+        self.copy_once(ring)
+        text = ring.file(1).read_bytes()
+        ring.file(1).unlink()
+        ring.write([b"more"])
+        mirror = self.mirror(ring)
+        wait_until(lambda: b"more" in (ring.rows / "output.txt").read_bytes(), "the mirror has caught up")
+        self.stop(mirror)
+        self.assertEqual((ring.rows / ring.file(1).name).read_bytes(), text)
+
     def test_the_mirror_catches_up_on_compression_and_deletion_after_downtime(self):
         ring = self.enterContext(SingleNodeRing(ANEL_COMPRESS="zstd"))
         ring.write([b"first"])
@@ -97,7 +108,7 @@ class Mirror(ReadingTest):
             ring.rotate()
             ring.write(numbered(number, number))
             wait_until(lambda: not ring.file(number).exists(), "the file is an archive")
-        ring.file(1).with_suffix(".txt.zst").unlink()
+        remove_on_purpose(ring.file(1).with_suffix(".txt.zst"))
         mirror = self.mirror(ring)
         names = ["output.000002.txt", "output.000003.txt", "output.txt"]
         wait_until(lambda: sorted(texts(ring.rows) or []) == names, "the copy has the files that are left")

@@ -9,7 +9,7 @@ import shutil
 import tempfile
 
 from tests.support.process import main, wait_until
-from tests.support.reading import ReadingTest, change, numbered, run
+from tests.support.reading import ReadingTest, change, numbered, remove_on_purpose, run
 
 
 def flip(path, at=None):
@@ -205,7 +205,7 @@ class RepairFromCopy(ReadingTest):
         self.run_ok("prune", ring.data, "--retention-bytes", "64KiB")
         oldest = min(pathlib.Path(ring.data).glob("output.0*.txt"))
         self.assertNotEqual(oldest, ring.file(1))
-        oldest.unlink()
+        remove_on_purpose(oldest)
         names = sorted(pathlib.Path(ring.data).glob("output*")), sorted(ring.index(1).parent.iterdir())
         self.assertEqual(self.run_ok("repair", ring.data, "--from", self.backup), b"nothing to do\n")
         self.assertEqual((sorted(pathlib.Path(ring.data).glob("output*")), sorted(ring.index(1).parent.iterdir())), names)

@@ -72,6 +72,7 @@ class SurvivingKeys(unittest.TestCase):
 
     def test_a_file_that_was_deleted_before_the_backup_is_not_lost(self):
         (self.data / "output.000001.txt").unlink()
+        self.anel("prune", self.data)
         shutil.rmtree(self.backup)
         self.anel("backup", "--update", self.data, self.backup)
         (self.backup / "output.000002.txt").unlink()

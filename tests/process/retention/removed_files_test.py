@@ -1,5 +1,6 @@
 """Deleting a rotated file is safe at any time, even while it is being read. If the file is restored, it is served again."""
 
+import functools
 import os
 import pathlib
 import shutil
@@ -8,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from tests.support.load import Load
 from tests.support.process import BINARIES, TIMEOUT, Ring, main, wait_until
-from tests.support.reading import ReadingTest, blocked_open, exported, lines, numbered, payload_of, run
+from tests.support.reading import ReadingTest, blocked_open, exported, lines, numbered, payload_of, remove_on_purpose, run
 
 
 class RemovedFiles(ReadingTest):
@@ -18,7 +19,7 @@ class RemovedFiles(ReadingTest):
             command = self.start(*words)
             wait_for_it()
             for number in range(1, removed + 1):
-                ring.file(number).unlink()
+                ring.remove(number)
         out, said = command.communicate(timeout=TIMEOUT)
         return command.returncode, out, said.decode()
 
@@ -68,7 +69,7 @@ class RemovedFiles(ReadingTest):
         ring.file(1).write_bytes(ring.file(2).read_bytes())
         ring.rotate()
         for number in 1, 2:
-            ring.file(number).unlink()
+            ring.remove(number)
         ring.write(numbered(21, 22))
         ring.rotate()
         self.assert_reads(ring, [], numbered(13, 22))
@@ -88,13 +89,14 @@ class RemovedFiles(ReadingTest):
             ring.write(numbered(end + 1, end := end + 2))
             self.assert_reads(ring, ["-n", 2], numbered(end - 1, end))
         ring.rotate()
+        self.run_ok("prune", ring.data)
         self.run_ok("verify", ring.data)
 
     def test_a_slowly_restored_file_is_served_once_it_is_complete(self):
         ring = self.filled(3)
         texts = {number: ring.file(number).read_bytes() for number in (2, 1)}
         for number in texts:
-            ring.file(number).unlink()
+            ring.remove(number)
         export = self.start("export", ring.data, ring.rows, "--follow")
         self.assertEqual(export.stdout.readline(), b"output.000003.jsonl: 6 rows\n")
         end = 20
@@ -130,7 +132,36 @@ class RemovedFiles(ReadingTest):
         self.run_ok("verify", copy)
         self.assertEqual(self.run_ok("read", copy), b"".join(path.read_bytes() for path in sorted(copy.glob("output*"))))
         ring.file(1).unlink()
+        self.run_ok("prune", ring.data)
         self.assertIn(b"removed: the 2 oldest", self.run_ok("verify", ring.data))
+
+    def test_an_oldest_file_that_was_deleted_by_hand_is_a_gap_until_it_is_put_back_healed_or_given_up(self):
+        ring = self.filled(3)
+        backup = pathlib.Path(ring.folder, "backup")
+        self.run_ok("backup", "--update", ring.data, backup)
+        missing = "output.000001.txt .*is missing, and neither retention nor anel prune deleted it"
+        put_back = functools.partial(shutil.copy, backup / ring.file(1).name, ring.data)
+        for cure, first in (put_back, 1), (("repair", ring.data, "--from", backup), 1), (("prune", ring.data), 7):
+            ring.file(1).unlink()
+            self.assertRegex(run("verify", ring.data)[2], missing + f".*anel repair {ring.data} --from .*anel prune {ring.data}")
+            self.assertRegex(run("backup", "--update", ring.data, backup)[2], missing)
+            self.assertTrue((backup / ring.file(1).name).exists())
+            self.assert_fails(self.run_on_sources(ring, "--raw"), 1, "sequences 1 to 6 cannot be read")
+            self.assert_fails(run("export", ring.data, f"{ring.rows}{first}"), 1, "sequences 1 to 6 cannot be read")
+            cure() if callable(cure) else self.run_ok(*cure)
+            self.run_ok("verify", ring.data)
+            self.assert_reads(ring, [], numbered(first, 20))
+
+    def test_a_ledger_without_a_record_of_deletions_reports_only_later_ones(self):
+        ring = self.filled(3)
+        ring.stop()
+        shutil.rmtree(pathlib.Path(ring.data, ".anel/removed"))
+        ring.file(1).unlink()
+        self.run_ok("verify", ring.data)
+        ring.start()
+        self.assert_reads(ring, [], numbered(7, 20))
+        ring.file(2).unlink()
+        self.assert_fails(self.run_on_sources(ring, "--raw"), 1, "sequences 7 to 12 cannot be read")
 
     def test_a_busy_ring_continues_while_rotated_files_are_removed_immediately(self):
         ring = Ring(BINARIES, 3, settings={"ANEL_OUTPUT_BYTES": "5000", "ANEL_OUTPUT_SECONDS_MIN": "0"}, feeds=True)
@@ -143,7 +174,7 @@ class RemovedFiles(ReadingTest):
             def remove_oldest():
                 while not ending.wait(0.003):
                     for path in sorted(pathlib.Path(ring.data).glob("output.0*.txt"))[:-kept or None]:
-                        path.unlink()
+                        remove_on_purpose(path)
             remover = pool.submit(remove_oldest)
             try:
                 for turn, look in enumerate([self.verify, self.back_up, self.read] * 6):

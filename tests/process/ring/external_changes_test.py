@@ -133,10 +133,32 @@ class ExternalChanges(unittest.TestCase):
             self.assertIn("adopted: a new ledger continues after round", self.repair(ring, "--adopt"))
             self.check_continues(ring, 20)
 
-    def test_anel_repair_sets_aside_text_that_was_appended_to_the_output(self):
-        for ring in self.hands_while_it_runs("output.txt", append, "another program appended to the file", "anel repair /"):
-            self.assertEqual(copy_of(re.search(r"replaced is saved in (\S+)", self.repair(ring))[1]), b"mine\n")
-            self.check_continues(ring, 20)
+    def test_appended_text_is_saved_and_blanked_and_the_ring_goes_on(self):
+        with Ring(BINARIES, nodes=3) as ring:
+            ring.wait_healthy()
+            self.push(ring, 20)
+            output = path_in(ring, "output.txt")
+            before = copy_of(output)
+            append(output)
+            wait_until(lambda: copy_of(output) == before + b"    \n", "an idle ring blanks the text")
+            append(output)
+            self.push(ring, 3, known=20)
+            self.assertTrue(copy_of(output).startswith(before + b"    \n" * 2))
+            logs = "".join(ring.log_tail(node.id, 100) for node in ring.nodes)
+            self.assertEqual([copy_of(path) for path in set(re.findall(r"is saved in (\S+\.txt)", logs))], [b"mine\n"] * 2)
+            self.assertEqual([node.exit_code for node in ring.nodes], [None] * 3)
+            self.assertEqual(ring.anel("read", ring.data, "--raw").stdout.split(), [str(number) for number in range(1, 24)])
+            ring.anel("verify", ring.data).check_returncode()
+
+    def test_any_other_change_ends_the_health_of_an_idle_ring(self):
+        for deed in cut(100), os.remove, replace, edit_start:
+            with self.subTest(deed), Ring(BINARIES, nodes=1) as ring:
+                ring.wait_healthy()
+                self.push(ring, 20)
+                ring.may_exit(12)
+                deed(path_in(ring, "output.txt"))
+                wait_until(lambda: ring.anel("status").returncode != 0, "the status fails", 0.1)
+                self.assertRegex(ring.anel("status").stdout + ring.log_tail(0), "output.txt .*anel (repair|verify)")
 
     def test_anel_repair_rewrites_an_edited_output(self):
         """The next checkpoint would vouch for it, so the node that makes it checks the output."""

@@ -98,7 +98,7 @@ class Results(ReadingTest):
     def test_a_search_reports_gaps_and_continues_past_them(self):
         ring = self.enterContext(SingleNodeRing("jsonl", http=True))
         ring.fill(4)
-        ring.file(1).unlink()
+        ring.remove(1)
         ring.file(3).unlink()
         change(ring.file(4), b"message 21", b"massage 21")
         found = list(steps(ring, text="message", since=1))

@@ -172,7 +172,7 @@ class Matches(Searching):
         ring = self.enterContext(SingleNodeRing("jsonl"))
         ring.write([b"removed"])
         ring.rotate()
-        ring.file(1).unlink()
+        ring.remove(1)
         ring.write([b'\a\xc2\x85\n"Jos\\u00e9"', b"after", b"not shown", "JOSÉ".encode()], "a\bb")
         shown = on_a_terminal("read", ring.data, "--short", "-iw", "--grep", "josé", "-A1")
         self.assertEqual([re.sub(r"^[-\d]{10} [:\d]{8} ", "", line) for line in shown], [

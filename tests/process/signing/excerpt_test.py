@@ -7,7 +7,7 @@ import subprocess
 import sys
 
 from tests.support.process import REPOSITORY, TIMEOUT, main, wait_until
-from tests.support.reading import change, json_rows, lines, numbered, run
+from tests.support.reading import change, json_rows, lines, numbered, remove_on_purpose, run
 from tests.support.signing import SigningTest
 
 
@@ -80,7 +80,7 @@ class Excerpts(WithExcerpt):
         self.assert_passes(self.workdir / "all", self.workdir / "all/heads", vouched=[(1, 33)])
 
         self.run_ok("backup", self.ring.data, self.workdir / "backup")
-        pathlib.Path(f"{self.ring.file(1)}.zst").unlink()
+        remove_on_purpose(f"{self.ring.file(1)}.zst")
         self.assertIn("export them from a backup", run(*self.exporting(self.workdir / "late", "--since", "2001-01-01"))[2])
         backup = ["export", self.workdir / "backup", "--heads", self.heads, "--since", "2001-01-01"]
         self.assertIn(b"sequences 1 to 33,", self.run_ok(*backup, self.workdir / "early"))

@@ -27,7 +27,7 @@ class Heads(SigningTest):
                     self.assertEqual(head_in(path)[1:], (size, root_of(leaves[:size])))
             self.assert_passes(ring.data, vouched=[(1, 17)])
             ring.write([b"later"])
-            ring.file(1).unlink()
+            ring.remove(1)
             self.assert_passes(ring.data, vouched=[(7, 17)], unvouched=[(1, 6), (18, 18)])
             for sequence, where in zip((7, 12, 16, 17), 2 * ring.sources()):
                 self.assertEqual(self.proved(sequence, where), leaves[sequence - 1])
@@ -100,7 +100,7 @@ class Heads(SigningTest):
         ring.rotate()
         ring.write(numbered(5, 5))
         self.sign(ring.data, "--unnamed")
-        ring.file(1).unlink()
+        ring.remove(1)
         self.assertRegex(self.run_ok("verify", ring.data, "--heads", self.heads, "--public-key", self.public),
                          rb"as signed: sequence 5\n.*\n.*classic.*\nnot checked, because its messages were deleted: .*/held 900\nclean")
         shutil.copy(self.workdir / "other" / "checkpoint", self.heads / "held 100")
@@ -127,7 +127,7 @@ class Heads(SigningTest):
         self.assert_fails(run(*prove, held), 1, "different histories")
         self.assert_fails(verify(held, self.run_ok(*prove, 4)), 1, "does not prove that the newer signed head")
         self.assert_fails(run(*prove, 8), 1, "that has 8")
-        ring.file(1).unlink()
+        ring.remove(1)
         self.assertEqual(verify(self.head_file(6), self.run_ok(*prove, self.head_file(6)))[0], 0)
         self.assert_fails(run(*prove, second), 1, "cannot be read")
         shutil.copy(held, self.heads / "held")
@@ -144,7 +144,7 @@ class Heads(SigningTest):
             ring.rotate()
             ring.write([b"last"])
             self.sign(ring.data, "--unnamed", heads=heads)
-        ring.file(1).unlink()
+        ring.remove(1)
         shutil.copytree(next(true.glob("2*")), self.heads / "held")
         self.assert_caught(ring.data, "contradict each other")
 
@@ -160,7 +160,7 @@ class Heads(SigningTest):
         self.assertIn(b"message 5\n", self.proved(5, ring.data))
         self.assert_fails(run("prove", 4, ring.data, "--heads", self.heads), 1, "never signed.*start at sequence 5")
         self.assert_fails(run(*self.signing(ring.data), "--first", 1), 2, "start at sequence 5")
-        ring.file(1).unlink()
+        ring.remove(1)
         self.assertEqual(json.loads(self.sign(ring.feed(0), "--json", heads=self.workdir / "late"))["first_sequence"], 7)
 
     def test_the_signer_signs_every_message_despite_being_killed(self):

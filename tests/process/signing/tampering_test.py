@@ -103,7 +103,7 @@ class Tampering(SigningTest):
         ring.rotate()
         self.sign(ring.data, "--unnamed")
         text, archive = ring.file(1).read_bytes(), pathlib.Path(f"{ring.file(1)}.zst")
-        ring.file(1).unlink()
+        ring.remove(1)
 
         def pack(hidden, shift=0):
             front, back = packed(text[:-1]) + hidden, packed(b"\n")
@@ -253,7 +253,7 @@ class Tampering(SigningTest):
 
     def test_the_audit_reports_removed_old_files_as_unverified(self):
         ring = self.signed_ring()
-        ring.file(1).unlink()
+        ring.remove(1)
         self.assert_passes(ring.data, vouched=[(7, 14)], unvouched=[(1, 6)])
         head, edge = self.head_file(6), self.head_file(6, "frontier")
         unchecked = {"vouched": [(13, 14)], "unvouched": [(1, 6)], "differing": [(7, 12)]}

@@ -5,7 +5,6 @@ Node 0 and the gateway are never restarted, so they would show a leak. Retention
 read from the backup, which keeps them.
 """
 
-import json
 import os
 import pathlib
 import random
@@ -114,7 +113,6 @@ class Soak:
     def __init__(self, ring, gateway, seed):
         self.ring, self.gateway, self.random = ring, gateway, random.Random(seed)
         self.backup = os.path.join(ring.folder, "backup")
-        self.backed_up = 0  # the last sequence in the backup
         acks = AckTimes()
         self.filler = Filler(ring, "filler", seed, acks)
         self.clients = [Texts(ring, "text", seed, acks), KeyedTexts(ring, "keyed", seed, acks),
@@ -127,10 +125,7 @@ class Soak:
         return done.stdout
 
     def back_up(self):
-        """A named reader follows the backup, so that retention waits for it however long a turn takes."""
-        last = json.loads(self.anel("backup", "--update", "--json", self.ring.data, self.backup))["last_sequence"]
-        self.anel("read", self.ring.data, "--reader", "backup", "--raw", "--count", last - self.backed_up)
-        self.backed_up = last
+        self.anel("backup", "--update", self.ring.data, self.backup)
 
     def run(self, minutes):
         """Returns what is wrong, as a list of sentences."""

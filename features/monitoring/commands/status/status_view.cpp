@@ -257,9 +257,10 @@ static std::vector<std::string> reader_lines(const std::vector<NodeAnswer>& answ
         for (const auto& reader : answer.status->at("readers")) {
             const auto who = field_of(reader, "name") + where;
             if (!reported.insert(who).second) continue;
-            lines.push_back(fmt::format("reader {}: {} behind, after sequence {}", who,
-                                        plural(parse_number(field_of(reader, "behind")).value_or(0), "message"),
-                                        field_of(reader, "sequence")));
+            const auto backup = field_of(reader, "backup");
+            lines.push_back(fmt::format(
+                "reader {}{}: {} behind, after sequence {}", who, backup == "-" ? "" : ", the backup in " + backup,
+                plural(parse_number(field_of(reader, "behind")).value_or(0), "message"), field_of(reader, "sequence")));
         }
     }
     return lines;
@@ -302,7 +303,7 @@ std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {
         if (auto line = age_line(answers, what); !line.empty()) lines.push_back(std::move(line));
     }
     if (const auto window = smallest_of(answers, "idempotency_window_seconds"))
-        lines.push_back("idempotency keys: the table is full, and the oldest key is " + rounded_age(*window) + " old");
+        lines.push_back("idempotency keys: those of the last " + rounded_age(*window) + " are remembered");
     for (auto& line : reader_lines(answers)) lines.push_back(std::move(line));
     for (auto& line : warning_lines(answers)) lines.push_back(std::move(line));
     return lines;

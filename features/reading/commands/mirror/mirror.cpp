@@ -104,7 +104,7 @@ ReadResult<bool> Mirror::update() {
     ANEL_TRY(reader_.make_durable_here());
     if (!ANEL_TRY(has_same_history())) ANEL_TRY(set_aside("is not a copy of this ledger"));
     const auto cursor = ANEL_TRY(reader_.read({bounds.ledger, reader_.end()}, 0)).next;
-    const auto oldest = ANEL_TRY(reader_.output().oldest()).number;
+    const auto oldest = ANEL_TRY(reader_.output().first_kept()).number;
     if (!state_) {
         state_ = {cursor, oldest, 0};
         const auto saved = save();

@@ -1,0 +1,34 @@
+// Notices within seconds if another program has deleted or replaced output.txt, or has changed its last 64 KiB.
+#pragma once
+
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "features/retention/change_gate.hpp"
+#include "ring/ledger/journal/round_index.hpp"
+
+namespace anel {
+
+/// A rotation or an unfinished write can look like a change for a moment, so only a fault that two runs in a row have found
+/// is reported.
+class OutputCheck {
+public:
+    explicit OutputCheck(std::filesystem::path folder) : folder_{std::move(folder)} {}
+
+    /// Call this about once a second. It reads the ledger only if output.txt has changed, or has a fault.
+    /// @return a warning with a suggested fix, or an empty string
+    [[nodiscard]] std::string run();
+
+private:
+    /// Returns the fault, or an empty string if there is none.
+    [[nodiscard]] Result<std::string> find_fault();
+
+    std::filesystem::path folder_;
+    ChangeGate<std::int64_t> gate_;
+    std::optional<IndexEntry> changed_;  ///< a round with wrong text, which may no longer be near the end
+    std::string fault_;                  ///< what the last run has found
+};
+
+}  // namespace anel
