@@ -2,7 +2,7 @@
 # tests that cut the power or the network of a whole machine need root.
 anel_test(failover TIER full PACKAGES nats-server)
 anel_test(server_settings TIER full)
-anel_test(sync TIER full)
+anel_test(sync TIER full PACKAGES socat)
 anel_test(logins TIER full PACKAGES iproute2)
 anel_test(reading TIER full)
 anel_test(retention TIER full NEEDS reader_driver)

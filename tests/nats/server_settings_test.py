@@ -57,7 +57,7 @@ class OneNode(NatsRing):
         wait_until(lambda: words in self.said(), f"the log has: {words}")
 
     def wait_warning(self, words):
-        wait_until(lambda: any(words in line for line in self.status(0)["warnings"]), f"the status has: {words}", 0.1)
+        wait_until(lambda: any(words in line for line in (self.status(0) or {}).get("warnings", [])), f"the status has: {words}", 0.1)
 
     def doctor(self):
         """What it finds about the servers, as "level: text"."""

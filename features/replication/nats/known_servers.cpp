@@ -18,10 +18,18 @@ struct ServerAnswer {
 
 ServerAnswer ask_server(NatsPages& pages, const Endpoint& at, const std::map<std::string, ServerFacts>& known) {
     name_this_thread("anel-nats-check");
-    const auto greeting = known.empty() ? "" : pages.greeting_of(at).value_or("");
+    // Without any earlier answer, a silent server need not cost two timeouts.
+    auto first = known.empty() ? std::async([&] { return pages.facts_of(at); }) : std::future<Result<ServerFacts>>{};
+    const auto greeting = pages.greeting_of(at).value_or("");
     ServerAnswer answer{field_of_page(greeting, "server_name"), field_of_page(greeting, "server_id"), std::nullopt};
     const auto before = known.find(answer.name);
-    if (before == known.end() || before->second.id != answer.id) answer.facts = pages.facts_of(at);
+    if (before != known.end() && before->second.id == answer.id) return answer;
+    answer.facts = first.valid() ? first.get() : pages.facts_of(at);
+    // If only the client port is forwarded, the monitoring port belongs to the server's own one.
+    if (const Endpoint own{at.host, port_in_greeting(greeting)};
+        !*answer.facts && own.port != 0 && own.port != at.port) {
+        if (auto facts = pages.facts_of(own); facts && facts->id == answer.id) answer.facts = std::move(facts);
+    }
     return answer;
 }
 

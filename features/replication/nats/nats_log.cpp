@@ -32,7 +32,8 @@ std::shared_ptr<NatsQueue> NatsLog::send(const Blob& entry, std::optional<std::u
     // acknowledge a different entry with a known id as a duplicate, and discard it.
     NatsOutgoing message{.subject = subject_, .text = entry.text(), .headers = {{"Nats-Expected-Stream", name_}}};
     if (position) message.headers.emplace_back(expected_header, std::to_string(*position));
-    return connection_->begin_request(std::move(message), gate_.get());
+    // Only barriers are unconditional. They hold no message, and a node needs one to start, and so to report its status.
+    return connection_->begin_request(std::move(message), position ? gate_.get() : nullptr);
 }
 
 std::optional<std::uint64_t> NatsLog::wait_for_ack(NatsQueue& response, NatsQueue::Time began) {

@@ -242,6 +242,10 @@ std::string field_of_page(std::string_view page, const char* name) {
     return text_in(nlohmann::json::parse(page, nullptr, false), name);
 }
 
+std::uint16_t port_in_greeting(std::string_view greeting) {
+    return static_cast<std::uint16_t>(number_in(nlohmann::json::parse(greeting, nullptr, false), "port"));
+}
+
 std::optional<ServerFacts> parse_server_facts(std::string_view varz, std::string_view jsz) {
     const auto server = nlohmann::json::parse(varz, nullptr, false);
     const auto jetstream = nlohmann::json::parse(jsz, nullptr, false);

@@ -108,6 +108,8 @@ struct ServerFacts {
 };
 /// Returns a top-level string of a monitoring page, or an empty string if the page lacks it.
 [[nodiscard]] std::string field_of_page(std::string_view page, const char* name);
+/// Returns the port on which a server says in its greeting that it listens, or 0.
+[[nodiscard]] std::uint16_t port_in_greeting(std::string_view greeting);
 /// Returns nullopt if the pages are incomplete or are not from a NATS server. We need `/jsz` because `/varz`
 /// permanently omits the JetStream settings if it is first requested during startup (seen with nats-server 2.15.1).
 [[nodiscard]] std::optional<ServerFacts> parse_server_facts(std::string_view varz, std::string_view jsz);
