@@ -97,7 +97,7 @@ class Mirror(ReadingTest):
         ring.write([b"more"])
         mirror = self.mirror(ring)
         wait_until(lambda: b"more" in (ring.rows / "output.txt").read_bytes(), "the mirror has caught up")
-        self.stop(mirror)
+        self.assertRegex(self.stop(mirror), "^anel mirror: output.000001.txt is missing from the data folder; [^\n]*\n$")
         self.assertEqual((ring.rows / ring.file(1).name).read_bytes(), text)
 
     def test_the_mirror_catches_up_on_compression_and_deletion_after_downtime(self):

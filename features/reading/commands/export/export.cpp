@@ -80,12 +80,10 @@ private:
         ANEL_TRY(commit_cursor());
         for (std::uint64_t file = 1; file < manifest_.back().number && !(signalled() && flags_.follow); ++file) {
             if (target_.has(file)) continue;
-            // A deleted file is an error only if it leaves a gap after the files that were already exported.
-            const bool is_due = checked_ > 0 && file > checked_;
-            if (!is_due && is_away(file)) continue;
+            if (ANEL_TRY(may_skip(file))) continue;
             const auto added = target_.add(file, rows_of(file));
             progress_.clear();
-            if (!added && !is_due && is_away(file)) continue;  // the file was just deleted
+            if (!added && ANEL_TRY(may_skip(file))) continue;  // the file was just deleted
             if (!added) return with_resume_hint(added.error(), file);
             checked_ = std::max(checked_, file);
             ANEL_TRY(commit_cursor());
@@ -105,6 +103,14 @@ private:
         const bool may_make = !std::exchange(has_name_, true);
         ANEL_TRY(reader_.commit_cursor({flags_.reader, Cursor{bounds_.ledger, last}, may_make}));
         return {};
+    }
+
+    /// A deleted file is an error if it leaves a gap after the files that were already exported. For a new target, it is
+    /// an error unless it was deleted on purpose.
+    Result<bool> may_skip(std::uint64_t file) {
+        if ((checked_ > 0 && file > checked_) || !is_away(file)) return false;
+        const auto missing = checked_ == 0 ? ANEL_TRY(reader_.output().first_missing()) : std::nullopt;
+        return !missing || file < missing->number;
     }
 
     /// Whether a file was deleted. If someone is copying a deleted file back, it still counts as deleted until the copy

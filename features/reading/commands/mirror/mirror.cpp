@@ -187,7 +187,11 @@ Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string
                                          std::uint64_t& right) {
     const OutputReader& output = reader_.output();
     const OutputFile& file = output.manifest().file(number);
-    if (ANEL_TRY(output.is_removed(file))) return Copied::all;
+    if (ANEL_TRY(output.is_removed(file))) {
+        if (number >= ANEL_TRY(output.first_kept()).number && gaps_.insert(number).second)
+            warn_(rotated_name(number) + " is missing from the data folder; anel verify shows how to repair that");
+        return Copied::all;
+    }
     const std::uint64_t wanted = std::clamp(end, file.base, output.end_of(number)) - file.base;
     const auto path = (path_ / name).string();
     // Reopen the file each time, because some shared folders make writes visible to the host only on close.

@@ -67,9 +67,10 @@ private:
     Warn warn_;
     std::optional<State> state_;  ///< unset if the target has no valid state file for this ledger
     std::uint64_t saved_bytes_ = 0;
-    std::uint64_t oldest_ = 0;    ///< the mirror contains no files before this one
-    std::uint64_t complete_ = 0;  ///< files up to this one have been verified as complete since startup
-    std::uint64_t budget_ = 0;    ///< bytes that this update may still copy
+    std::uint64_t oldest_ = 0;      ///< the mirror contains no files before this one
+    std::uint64_t complete_ = 0;    ///< files up to this one have been verified as complete since startup
+    std::uint64_t budget_ = 0;      ///< bytes that this update may still copy
+    std::set<std::uint64_t> gaps_;  ///< the missing files of which we have warned
 };
 
 }  // namespace anel::command
