@@ -50,10 +50,10 @@ Result<const char*> manual_repair_reason(const LedgerView& view, const RepairRep
     if (report.has(lost, changed, unchecked, index_lost, incomplete, sessions, file_missing, file_extra))
         return "messages would be lost";
     if (ANEL_TRY(keys_are_needed(folders))) return "it has keys";
-    if (!ANEL_TRY(list_readers(folders)).empty()) return "it has named readers";
     for (const auto* name : {last_backup_file, last_upload_file}) {
         if (ANEL_TRY(is_named(folders.anel.get(), name))) return "it has a recorded backup";
     }
+    if (!ANEL_TRY(list_readers(folders)).empty()) return "it has named readers";
     return nullptr;
 }
 

@@ -17,6 +17,7 @@ Result<void> FileLedger::check_output_end(const Segment& segment, std::uint64_t 
     const auto size = output_.checked_size(end);
     ANEL_TRY(view().unless_superseded(segment, size.map([](std::uint64_t) {})));
     if (*size <= end) return {};
+    ANEL_TRY(view().unless_superseded(segment, recovery_.check_not_shifted(segment.number(), {round.value - 1})));
     if (is_replica_) return cut_foreign_text({end, *size});
     // A program that keeps appending must not block the round for ever. write_output() saves what it overwrites.
     if (std::exchange(blocked_round_, round) == round) return {};
@@ -45,6 +46,7 @@ Result<bool> FileLedger::look_for_foreign_text() {
     const auto slots = ANEL_TRY(segment.count_records());
     const auto end = ANEL_TRY(segment.position_at(slots)).output_end;
     if (size <= end || is_closed(segment)) return false;
+    ANEL_TRY(recovery_.check_not_shifted(segment.number(), {segment.base_round().value + slots}));
     if (is_replica_) ANEL_TRY(cut_foreign_text({end, size}));
     return !is_replica_;
 }

@@ -129,12 +129,24 @@ Result<void> OutputRecovery::recover_last_text(Segment& last, std::uint64_t agre
     return {};
 }
 
+Result<void> OutputRecovery::check_not_shifted(SegmentNumber last, Round end) {
+    std::optional<std::pair<std::string, std::uint64_t>> newest;
+    ANEL_TRY(for_each_text(last, end, [&](std::string_view text, std::uint64_t offset) {
+        if (text.find_first_not_of(" \n") != text.npos) newest = {std::string{text}, offset};
+        return Result<void>{};
+    }));
+    const auto mark = ANEL_TRY(view_.newest_mark()).value_or(CheckpointMark{});
+    const auto tail = newest || mark.tail_hash == 0 ? 0 : ANEL_TRY(output_.tail_hash(mark.output_end));
+    if (newest ? !is_edited(output_, newest->first, newest->second) : tail == 0 || tail == mark.tail_hash) return {};
+    return modified_externally("output.txt was edited while the ring was running", hints::repair(view_.folders.path));
+}
+
 Result<void> OutputRecovery::save(const ByteRange& range, const std::function<Result<void>()>& confirm) {
     const auto copy = ANEL_TRY(with_space_of_spares(
         view_.folders, [&] { return save_discarded_text(view_.folders, output_, range, confirm); }));
     if (copy && warn_) {
         warn_(
-            fmt::format("removing {} without a journal record from the end of output.txt; a copy is saved in {}. This "
+            fmt::format("removing {} without a journal record from the end of output.txt: a copy is saved in {}. This "
                         "is normal after a power or disk failure. Otherwise, another program wrote to the file: use "
                         "anel send instead",
                         plural(range.end - range.begin, "byte"), copy->string()));

@@ -39,6 +39,9 @@ public:
     /// another candidate could discard those rounds.
     [[nodiscard]] Result<void> recover_last_text(Segment& last, std::uint64_t agreed, std::uint64_t slots);
 
+    /// Fails with `modified_externally` if the last text up to round `end` in segment `last` is not in its place. A file
+    /// that is too long then has an insertion, which the operator can only undo if the ring leaves it alone.
+    [[nodiscard]] Result<void> check_not_shifted(SegmentNumber last, Round end);
     /// Saves a copy of text that is about to leave the output, and tells the operator where it is.
     /// @param confirm  see save_discarded_text()
     [[nodiscard]] Result<void> save(const ByteRange& range, const std::function<Result<void>()>& confirm = {});

@@ -27,7 +27,8 @@ public:
         if (shown_.insert(error.cause).second) fail("up", error);
     }
 
-    /// Shows a line of a child's log if it is from the PULL port, or is a node's warning about a client.
+    /// Shows a line of a child's log if it is from the PULL port, or is a node's warning about a client or about text
+    /// that it has set aside.
     void show_logged(const Children::Child& child, const std::string& line) {
         if (child.name == "pull") return fmt::print(stderr, "anel up: PULL port: {}\n", line);
         const auto mark = fmt::format(" W {}: ", child.name);
@@ -38,7 +39,8 @@ public:
         const std::size_t word = is_refusal ? text.find(' ') + 1 : 0;
         if (const auto colon = text.find(": "); colon != text.npos && text.find(' ', word) == colon + 1)
             text.replace(0, colon + 2, is_refusal ? "refused a peer: " : "");
-        if (is_refusal || text.find("client") != text.npos) show("warning: " + text);
+        if (is_refusal || text.find("client") != text.npos || text.find(".anel.discarded") != text.npos)
+            show("warning: " + text);
         if (line.starts_with("aneld: ")) fatal_[child.pid] = line.substr(line.find(' ') + 1);
     }
 

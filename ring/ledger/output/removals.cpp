@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 
+#include <cerrno>
 #include <string>
 
 #include "common/files/durable_file.hpp"
@@ -25,13 +26,16 @@ Result<std::optional<std::uint64_t>> removed_up_to(int anel) {
 
 Result<void> record_removal(const Folders& folders, std::uint64_t number) {
     const auto folder = ANEL_TRY(make_folder(folders, folders.anel.get(), removals_folder));
-    ANEL_TRY(open_or_make(folder.get(), std::to_string(number)));
-    ANEL_TRY(fsync_folder(folder.get(), removals_path));
-    const auto numbers = ANEL_TRY(list_numbers(folder.get(), removals_path));
-    for (const auto older : numbers) {
-        if (older < number) ANEL_TRY(remove_file(folder.get(), std::to_string(older), removals_path));
+    const auto name = std::to_string(number);
+    for (bool is_recorded = false; !is_recorded;) {
+        const auto numbers = ANEL_TRY(list_numbers(folder.get(), removals_path));
+        if (numbers.empty()) ANEL_TRY(open_or_make(folder.get(), name));
+        is_recorded = numbers.empty() || numbers.back() >= number ||
+                      sys::rename(folder.get(), std::to_string(numbers.back()).c_str(), name.c_str()) == 0;
+        // The name is gone if another process has just advanced the record.
+        if (!is_recorded && errno != ENOENT) return io_failure(fmt::format("write {}", removals_path), errno);
     }
-    return {};
+    return fsync_folder(folder.get(), removals_path);
 }
 
 Result<void> begin_removals(const Folders& folders, const OutputReader& output) {
@@ -41,7 +45,7 @@ Result<void> begin_removals(const Folders& folders, const OutputReader& output) 
 }
 
 std::string missing_oldest_hint(const std::filesystem::path& folder) {
-    return fmt::format("put it back, or run anel repair {0} --from BACKUP. To give it up, run anel prune {0}",
+    return fmt::format("put it back, or run anel repair {0} --from BACKUP; to give it up, run anel prune {0}",
                        folder.string());
 }
 

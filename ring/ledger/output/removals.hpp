@@ -1,6 +1,6 @@
 // `.anel/removed/<number>` says that the rotated files up to this number were deleted on purpose. Any later file that is
-// missing is a gap. The file is empty, so it needs no free disk block, and only the highest number counts, so a late
-// writer does no harm.
+// missing is a gap. The file is empty and gets renamed, so it needs no free space. Only the highest number counts, so a
+// late writer does no harm.
 //
 // All functions can fail with `io_failed`. Those that write can also fail with `disk_full` or `sync_failed`.
 #pragma once

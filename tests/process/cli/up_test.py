@@ -113,7 +113,13 @@ class Up(unittest.TestCase):
             before = len(self.terminal())
             self.shell(accident, self.data)
             self.push()
-            self.check_repair(before, accident, what)
+            if ">>" not in accident:
+                self.check_repair(before, accident, what)
+                continue
+            # Appended text needs no repair.
+            saved = wait_until(lambda since=before: re.search(r"warning: .* saved in (\S+txt)", self.terminal()[since:]), "it says so")
+            self.shell(f"grep 'my note' {saved[1]} && ! grep 'my note' data/output.txt && rm -r data/.anel.discarded")
+            self.check_messages()
         self.stop()
         self.assertEqual(re.findall("number .*", (self.top / "out").read_text()), self.sent)
         self.shell(re.search("To start over.*run: (.*)", self.terminal())[1])
@@ -215,8 +221,8 @@ class Up(unittest.TestCase):
                 self.connect(zmq.REQ, self.port + node).send_multipart(frames)
         warnings = "use REQ instead", "because it has several frames", "neither UTF-8"
         wait_until(lambda: all(one in log.read_text() for one in warnings for log in self.top.glob("anel-up-*/node_*")), "all warn")
-        self.connect(zmq.PUSH, self.pull).send_multipart([b"topic", b"x" * 2**20])
-        self.wait_shown("PULL port: refused.*'topic xxx")
+        self.connect(zmq.PUSH, self.pull).send_multipart([b"time=5", b"text"])
+        self.wait_shown("PULL port: .*have no effect")
         self.stop()
         self.assertEqual([self.terminal().count(one) for one in warnings], [1, 1, 1], self.terminal())
         self.assertIn("warning: a connection closed", self.terminal(), "without the address, which not every node knows")

@@ -55,6 +55,19 @@ BOOST_AUTO_TEST_CASE(an_idle_node_finds_it) {
     BOOST_TEST(!finds());
 }
 
+BOOST_AUTO_TEST_CASE(an_insertion_is_left_alone) {
+    for (const bool has_checkpoint : {false, true}) {
+        if (has_checkpoint) must_checkpoint(*ledger, 1);
+        const auto write = [&](const std::string& text) { std::ofstream{folder.path() / "output.txt"} << text; };
+        write("mine" + text_of(1));
+        BOOST_TEST((!*ledger->has_foreign_text() && !*ledger->has_foreign_text()));
+        const auto refused = append(*ledger, segment, make_round(2));
+        BOOST_TEST((!refused && refused.error().code == ErrorCode::modified_externally));
+        BOOST_TEST(folder.output() == "mine" + text_of(1));
+        write(text_of(1));
+    }
+}
+
 BOOST_AUTO_TEST_CASE(a_program_that_keeps_appending_blocks_no_round_and_loses_no_text) {
     append_foreign("mine");
     BOOST_TEST(!append(*ledger, segment, make_round(2)));
