@@ -85,7 +85,8 @@ void show_key(zmq::socket_t& socket, const NodeKeys& keys) {
 /// Detects a vanished machine with TCP keepalive. Its probes never wait behind a large message, so a slow connection
 /// stays open.
 void set_keepalive(zmq::socket_t& socket, Heartbeat heartbeat) {
-    const auto every = std::chrono::ceil<std::chrono::seconds>(std::max(heartbeat.every, heartbeat.timeout / 10));
+    const auto every =
+        std::chrono::ceil<std::chrono::seconds>(std::max({heartbeat.every, heartbeat.timeout / 10, milliseconds{1}}));
     socket.set(zmq::sockopt::tcp_keepalive, 1);
     socket.set(zmq::sockopt::tcp_keepalive_idle, static_cast<int>(every.count()));
     socket.set(zmq::sockopt::tcp_keepalive_intvl, static_cast<int>(every.count()));

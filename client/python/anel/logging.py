@@ -215,7 +215,7 @@ class Handler(logging.Handler):
         client_id: str | None = None,
         wait: bool = True,
         when_away: WhenAway = "block",
-        timeout: float | None = None,
+        timeout: float = _TIMEOUT,
         key_file: KeyFile | None = None,
         options: Options | Mapping[str, Any] = Options(),
     ) -> None:
@@ -228,14 +228,14 @@ class Handler(logging.Handler):
             - "drop": return, and do not wait again until an ack arrives. Records are buffered until the window is full,
               and dropped after that.
             - "raise": raise TimeoutError or `anel.Error`. In this mode, other delivery errors are raised too.
-        timeout: in seconds. It also applies to `flush`, `close` and the exit. The default is 3, and 10 for the last two.
+        timeout: in seconds. It also applies to `flush`. If you set it, it replaces the 10 s of `close` and of the exit.
         @raise ValueError: an argument is invalid.
         """
         if when_away not in get_args(WhenAway):
             raise ValueError(f"when_away is {when_away!r}; it must be 'drop', 'block' or 'raise'")
         if not isinstance(wait, bool):
             raise ValueError(f"wait is {wait!r}; it must be True or False")
-        if timeout is not None and not (isinstance(timeout, (int, float)) and 0 < timeout <= 86_400):
+        if not isinstance(timeout, (int, float)) or not 0 < timeout <= 86_400:
             raise ValueError(f"timeout is {timeout!r}; it must be a number of seconds greater than 0 and at most 86400")
         if client_id is not None:
             check_client_id(client_id)
@@ -246,7 +246,7 @@ class Handler(logging.Handler):
         self._key = None if key_file is None else read_key(key_file)  # read it now: workers may run as another user
         self._options = replace(options if isinstance(options, Options) else Options(**options), ephemeral=True)
         self._wait, self._when_away = wait, when_away
-        self._timeout, self._close_timeout = timeout or _TIMEOUT, timeout or CLOSE_TIMEOUT
+        self._timeout, self._close_timeout = timeout, CLOSE_TIMEOUT if timeout is _TIMEOUT else timeout
         self._forwarder: _Forwarder | None = None
         self._away_until = 0.0  # a single-use forwarder cannot remember an outage
         super().__init__(level)

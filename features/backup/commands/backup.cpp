@@ -121,7 +121,7 @@ Result<BackupReport> update_with_hold(const BackupFlags& flags, const Progress& 
 void describe_hold(const BackupHold& hold, const BackupFlags& flags) {
     if (!hold.created()) return;
     fmt::print(stderr,
-               "anel backup: from now on, retention and anel prune keep whatever this backup lacks. If you stop "
+               "anel backup: from now on, nothing is deleted that this backup lacks. If you stop "
                "updating it, release its hold: anel reader remove {} {}\n",
                *hold.created(), flags.folder);
     for (const auto& name : hold.others()) {

@@ -169,7 +169,7 @@ class Debian12(Machine):
         # A new backup folder lacks what retention has deleted, and nobody has asked to delete that off-site.
         self.send(1, rotate=True)
         self.send(1)
-        self.shell("anel prune $ANEL_DATA --retention-bytes 64K; rm -r $BACKUP_TARGET")
+        self.shell("rm -r $BACKUP_TARGET; anel reader remove $(ls $ANEL_DATA/.anel/readers | head -1); anel prune --retention-bytes 64K")
         self.timer()
         self.assertEqual(self.ends(), [[8], [6]])
 

@@ -17,6 +17,7 @@ import anel
 from tests.support.harness import BINARIES, REPOSITORY, TIMEOUT, skip_file
 from tests.support.killed_nodes import push_while_nodes_die
 from tests.support.ports import free_ports
+from tests.support.reading import remove_on_purpose
 from tests.support.ring import Dealer, Ring, push_text, wait_until
 
 LANGUAGE = sys.argv.pop(1)
@@ -229,7 +230,7 @@ class Consumer(unittest.TestCase):
         self.send()
         self.assertEqual(self.ring.anel("rotate").returncode, 0)
         self.send()
-        pathlib.Path(self.ring.data, "output.000001.txt").unlink()
+        remove_on_purpose(pathlib.Path(self.ring.data, "output.000001.txt"))
         self.check_all_is_printed_once(self.start(self.feeds), deleted=300)
 
     def test_the_consumer_uses_a_key_or_reports_that_keys_are_unsupported(self):

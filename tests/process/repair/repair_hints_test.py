@@ -22,7 +22,7 @@ from tests.support.zmtp import speaks_curve
 DAMAGED = """output.txt output.*.txt output.*.txt.zst .anel/ledger .anel/settings .anel/journal/* .anel/spare/*
     .anel/checkpoint/* .anel/index/* .anel/words2/* .anel/manifest.* .anel/readers/* .anel/lock .anel/nodes/*
     .anel/server.key_secret .anel/server.key .anel/status.key .anel/page.token .anel/clients/* .anel/backup
-    .anel/search.token .anel/last-backup .anel/verified .anel/tail/* .anel.discarded/*""".split()
+    .anel/search.token .anel/last-backup .anel/verified .anel/tail/* .anel/removed/* .anel.discarded/*""".split()
 # So must every file in the reference, unless it is listed here.
 NOT_DAMAGED = {
     "exists only while a command runs, or after one was interrupted":
@@ -30,6 +30,7 @@ NOT_DAMAGED = {
         ".anel.new .unfinished .anel-rotate.<key>",
     "is never read, or only by a reader that checks it": ".keep .anel.old-1 .anel-mirror",
     "is written only by the off-site script, and holds no messages": ".anel/last-upload .anel/offsite-damaged .offsite",
+    "is only shown as a warning": ".anel/backup-failures/<name>",
     "can only let retention delete a file that is due": ".anel/may-remove",
     "belongs to a ring on several machines": ".anel/replica .anel/new-rotation .anel/founder .anel/newcomer .anel/moved "
                                              ".anel/keys .anel/key_changes/<time>.key",
@@ -413,7 +414,8 @@ class Journal(WithHistory):
         self.assertIn(self.acked[max(self.acked)].encode(), saved.read_bytes())
         self.assertEqual(saved.stat().st_mode & 0o777, 0o640)
         self.assertIn(str(saved.parent), self.run_ok("verify", self.data))
-        self.run_ok("reader", "remove", "billing", self.data)
+        for reader in (self.data / ".anel/readers").iterdir():
+            self.run_ok("reader", "remove", reader.name, self.data)
         self.send(size=100_000)
         self.fill_file(NEWEST_FILE, compressed=False)
         wait_until(lambda: self.anel("prune", self.data, "--retention-bytes", "64KiB").returncode == 0

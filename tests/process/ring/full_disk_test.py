@@ -229,6 +229,7 @@ class FullDisk(unittest.TestCase):
                 os.remove(file)
             load.wait_acks()
             load.finish()
+            wait_until(lambda: ring.anel("prune", ring.data).returncode == 0, "the files are given up")
             verify(self, ring)
 
 

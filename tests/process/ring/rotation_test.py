@@ -213,6 +213,7 @@ class Rotation(unittest.TestCase):
             first = finished(ring)[0]
             gone = os.path.getsize(first)
             os.remove(first)
+            wait_until(lambda: ring.anel("prune", ring.data).returncode == 0, "a checkpoint covers the file")
             verify(self, ring)
             self.assertIn(f"removed: the 1 oldest, with output from byte 0 to {gone}",
                           ring.anel("verify", ring.data).stdout)

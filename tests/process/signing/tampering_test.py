@@ -263,7 +263,7 @@ class Tampering(SigningTest):
             self.assertEqual(self.assert_caught(ring.data, f"7 to 12: cannot be checked without {head.name}"), unchecked)
             self.assertNotRegex(run("verify", ring.data, "--heads", self.heads, "--public-key", self.public)[1],
                                 b"NOT AS SIGNED|DIFFERS")
-        ring.file(2).unlink()
+        ring.remove(2)
         self.assert_caught(ring.data, "none of the messages that these heads cover", self.head_file(12))
 
     def test_tampering_with_the_signed_heads_does_not_hide_a_change(self):
