@@ -9,14 +9,10 @@
 #include <filesystem>
 #include <optional>
 #include <string>
-#include <string_view>
 
 #include "common/files/folder.hpp"
 
 namespace anel {
-
-/// The start of the name of each announcement.
-inline constexpr std::string_view one_time_key_prefix = ".anel-rotate.";
 
 /// Whether this public key is announced in the data folder.
 [[nodiscard]] bool is_one_time_key(const std::filesystem::path& data, const std::string& public_key);

@@ -52,9 +52,11 @@ def _run() -> None:
     was_interrupted = isinstance(getattr(sys, "last_value", None), KeyboardInterrupt)
     until = monotonic() + (INTERRUPTED_CLOSE_TIMEOUT if was_interrupted else CLOSE_TIMEOUT)
     try:
-        for client in _clients.copy():
-            if client._wait_at_exit(max(0.0, until - monotonic())):
-                discard(client)
+        # An asyncio client sends only during its own wait, so no other client may use up the time first.
+        for shares in len(_clients), 1:
+            for client in _clients.copy():
+                if client._wait_at_exit(max(0.0, until - monotonic()) / max(shares, 1)):
+                    discard(client)
     finally:  # also if Ctrl-C ends the wait
         for client in _clients.copy():
             discard(client)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from contextlib import suppress
 from time import monotonic
 from types import TracebackType
 from typing import Callable, Iterable, NamedTuple
@@ -119,7 +120,7 @@ class Producer:
                 self._failure = (
                     error if isinstance(error, ResumeError) else Closed("closed", f"resume failed: {error!r}")
                 )
-                self.close(0)
+                self._stop()
                 raise
         if self._failure is not None:
             raise self._failure.again()
@@ -186,6 +187,11 @@ class Producer:
         if self._client is not None:
             self._client.__exit__(kind, error, trace)
 
+    def _stop(self) -> None:
+        """Closes a client of `resume`, which has no messages, and whose errors `resume` reports itself."""
+        with suppress(Error):
+            self.close(0)
+
     def _resumed_client(self) -> _Claimant:
         check_process(self._process)
         if self._client is None or not self._is_resumed:
@@ -206,7 +212,7 @@ class Producer:
             self._client = self._connect(self._next_claim(self._probes))
         elif self._probes:
             session = self._client.snapshot
-            self.close(0)
+            self._stop()
             self._client = None
             del self._probes[0]
             code = session.ended.code if session.ended and not session.welcomed else ""

@@ -119,6 +119,22 @@ def producer():
                 self.assertEqual(run_program(head + program, self.ring.addresses(), name), (0, "", ""))
                 self.assertEqual(self.times_in_output(name), 1000)
 
+    def test_a_client_without_a_ring_does_not_keep_others_from_delivering_at_exit(self):
+        _, _, err = run_program("""
+import asyncio, sys, anel.aio
+anel.exit_hook.CLOSE_TIMEOUT = 50
+async def main():
+    await anel.aio.Client(sys.argv[1]).post("beside a dead ring")
+asyncio.run(main())
+class Hopeless:
+    def _wait_at_exit(self, timeout):
+        assert timeout <= 25 or len(anel.exit_hook._clients) == 1
+    def _report_at_exit(self):
+        pass
+anel.exit_hook.add(Hopeless())
+""", self.ring.addresses())
+        self.assertEqual((err, self.times_in_output("beside a dead ring")), ("", 1))
+
     def test_an_exception_in_a_signal_handler_leaves_the_client_consistent(self):
         client = anel.Client(self.ring.addresses())
         calls = {
