@@ -13,9 +13,9 @@
 #include "common/files/privilege.hpp"
 #include "common/files/remove_tree.hpp"
 #include "common/text/lines.hpp"
-#include "features/keys/one_time_key.hpp"
 #include "features/repair/backup_commit.hpp"
 #include "features/repair/ledger_files.hpp"
+#include "ring/ledger/key_announcement.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 

@@ -15,7 +15,7 @@
 #include "common/protocol/endpoint.hpp"
 #include "common/protocol/limits.hpp"
 #include "common/text/lines.hpp"
-#include "features/keys/one_time_key.hpp"
+#include "ring/ledger/key_announcement.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 #include "ring/ledger/output/output_file.hpp"
 

@@ -10,6 +10,7 @@
 #include "common/base/try.hpp"
 #include "common/files/errors.hpp"
 #include "features/keys/key_files.hpp"
+#include "ring/ledger/key_announcement.hpp"
 #include "ring/transport/key_pair.hpp"
 
 namespace anel {
