@@ -67,7 +67,8 @@ export class Link {
 
   /** Never connects, because a new connection may lead to another ring, which the caller has not checked. */
   async send(request) {
-    if (!this.isConnected) throw new AnelError("unreachable", `${this.#nodes[0]}: the connection was lost`);
+    if (!this.isConnected)
+      throw new AnelError("unreachable", `${this.#nodes[0]}: the connection has ended; if this repeats, check the keyFile option`);
     this.#socket.receiveTimeout = this.#timeout;
     await this.#socket.send(["", msgpack.pack([1, ...request])]); // the envelope turns off updates of the node list
   }

@@ -389,9 +389,9 @@ class NatsTest(unittest.TestCase):
             ring.nats.servers[2].stop()
             shutil.rmtree(ring.data)
             os.mkdir(ring.data)
-            wait_until(lambda: re.search(rf"(?m)^warn +ledger .*sync each write: s2 \({ring.nats.hosts[2]}:8222",
+            wait_until(lambda: re.search(rf"(?m)^warn +ledger .*the server at {ring.nats.hosts[2]}:4222 does not answer",
                                          ask_doctor(dict(node.environment, ANEL_LEDGER=ring.nats.address + "/orders"))),
-                       "the doctor names the server that does not say")
+                       "the doctor names the server that is down")
 
     def test_no_message_is_lost_when_everything_fails_at_random(self):
         """A short slice of `./dev chaos --nats`."""

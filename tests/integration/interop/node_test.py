@@ -17,6 +17,7 @@ import zmq
 import anel
 from tests.support.harness import BINARIES, REPOSITORY, TIMEOUT, check_memory, skip_file, wait_until
 from tests.support.ports import free_ports
+from tests.support.reading import remove_on_purpose
 from tests.support.relay import fake_server
 from tests.support.ring import FAST_FAILOVER, Dealer, Ring, push_text, request_text
 
@@ -243,7 +244,7 @@ class Module(unittest.TestCase):
         push_text(ring, 0, "other")
         self.assert_fails("read()", "other_ledger")
         ring.nodes[1].kill()
-        self.assert_fails("asIfBusy(client.send('in flight'))", "other_history", unknown=True)
+        self.assert_fails("asIfBusy(client.send('never sent'))", "other_history")
         self.assert_fails("client.send('later')", "other_history")
         self.create("Client", ring.addresses())
         self.js("send('new')")
@@ -315,7 +316,7 @@ class Module(unittest.TestCase):
         self.assert_fails("client.send('late')", "closed")
         self.create("Client", ring.addresses())
         self.js("send('two')")
-        ring.nodes[0].kill()
+        ring.nodes[0].pause()
         self.js("pending = asIfBusy(send(...Array(65).fill(Buffer.alloc(2 ** 20)))), new Promise((done) => setImmediate(done))")
         self.assertEqual([(one["code"], one["unknown"]) for one in self.js("client.close(10).then(() => pending)")],
                          [("closed", True)] + [("closed", False)] * 63 + [("would_block", False)])
@@ -327,7 +328,7 @@ class Module(unittest.TestCase):
         self.js("send('one')")
         self.assertEqual(ring.anel("rotate").returncode, 0)
         self.js("send('two')")
-        pathlib.Path(ring.data, "output.000001.txt").unlink()
+        remove_on_purpose(pathlib.Path(ring.data, "output.000001.txt"))
         self.assertEqual(self.js("read('two')"), ["two"])
         self.create("Reader", ring.feeds(), start=1)
         self.create("Reader", ring.feeds(), start=self.assert_fails("read()", "removed")["resume"])

@@ -18,6 +18,7 @@ import zmq
 from tests.support.harness import BINARIES, REPOSITORY, SEED, TIMEOUT, wait_until
 from tests.support.library_readers import MICROSECOND, READERS, anel
 from tests.support.ports import free_ports
+from tests.support.reading import remove_on_purpose
 from tests.support.ring import FAST_FAILOVER, Dealer, Ring
 
 PACKAGE = REPOSITORY / "client" / "python"
@@ -245,8 +246,8 @@ class Errors(WithARing):
         self.start()
         self.push_files(b"a", b"b", b"c")
         a, _, _ = self.expect(self.readers(), b"a", b"b", b"c")
-        os.remove(self.file(1))
-        os.remove(self.file(2))
+        remove_on_purpose(self.file(1))
+        remove_on_purpose(self.file(2))
         self.expect(self.readers(), b"c")
         self.expect_error(self.readers(start=1) + self.readers(start=a.time), "removed", "sequences 1 to 2", 3)
         self.expect_error(self.readers(start=a.cursor), "removed", "sequence 2", 3)
@@ -257,7 +258,7 @@ class Errors(WithARing):
         self.let_them_start(readers)
         wait_until(lambda: self.ring.metrics()["anel_feed_waiting"] == 0, "they were told that there is nothing")
         self.push_files(b"a", b"b")
-        os.remove(self.file(1))
+        remove_on_purpose(self.file(1))
         for reader in readers:
             self.assertEqual(wait_until(lambda: reader.read(0), f"{reader} gets it without waiting").payload, b"b")
 
