@@ -1,4 +1,4 @@
-"""Retention and `anel prune` delete nothing that an incremental backup lacks, and the status shows a backup in trouble."""
+"""Retention and `anel prune` delete nothing that an incremental backup lacks, and the status shows a backup that fails."""
 
 import json
 import pathlib
