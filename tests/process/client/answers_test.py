@@ -1,15 +1,12 @@
 """A node skips no answer, however many are outstanding on one connection. Only beyond the limit does that connection end."""
 
-import socket
 import unittest
 
 import msgpack
 import zmq
 
-from tests.support.process import BINARIES, TIMEOUT, TIMEOUT_MS, Ring, main, push_text, wait_until
-from tests.support.zmtp import GREETING
-
-READY = b"\x05READY\x0bSocket-Type\x00\x00\x00\x06DEALER"
+from tests.support.process import BINARIES, TIMEOUT_MS, Ring, main, push_text, wait_until
+from tests.support.zmtp import MORE, Raw, frame
 
 
 class Answers(unittest.TestCase):
@@ -46,12 +43,12 @@ class Answers(unittest.TestCase):
         self.assertEqual(responses, dict.fromkeys(readers, "messages"))
 
     def test_the_connection_of_a_peer_that_never_reads_ends(self):
-        with socket.create_connection(("127.0.0.1", self.ring.nodes[0].port), TIMEOUT) as peer:
-            peer.sendall(GREETING + bytes([4, len(READY)]) + READY)
-            refused = b"\x01\x0atime=never\x00\x01x"
+        with Raw(self.ring.nodes[0].port) as peer:
+            peer.read_greeting()  # a message before the node's READY would fail the handshake
+            refused = frame(b"time=never", MORE) + frame(b"x")
             with self.assertRaises(ConnectionError):
                 for _ in range(2000):
-                    peer.sendall(refused * 1000)
+                    peer.socket.sendall(refused * 1000)
         wait_until(lambda: "too many unread answers" in self.ring.log_tail(0), "the node says why")
         self.assertEqual(push_text(self.ring, 0, "others are served"), 1)
 
