@@ -28,7 +28,7 @@ private:
     std::filesystem::path folder_;
     ChangeGate<std::int64_t> gate_;
     std::optional<IndexEntry> changed_;  ///< a round with wrong text, which may no longer be near the end
-    std::string fault_;                  ///< what the last run has found
+    std::string fault_;                  ///< what the last run found
 };
 
 }  // namespace anel

@@ -318,6 +318,7 @@ Plan plan_of(std::uint64_t seed, const PlanRange& range) {
     if (plan.config.kept_bid_bytes <= 300 && random.chance(0.15)) plan.config.token_bytes = random.between(200, 600);
     if (range.level == FaultLevel::all && random.chance(0.12)) {
         plan.append_mean = random.between(20ms, 1500ms);
+        plan.stop_at_link = 0.1;  // between saving the foreign text and removing it
         // These commands rightly find fault with the foreign text.
         plan.verify_mean = plan.backup_mean = plan.restore_mean = plan.migrate_mean = plan.compress_mean = {};
     }
