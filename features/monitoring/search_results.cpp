@@ -24,19 +24,12 @@ std::vector<std::string> distinct_words(std::string_view text) {
     return {words.begin(), words.end()};
 }
 
-/// Returns a pattern for the ids below this one. Brackets are taken literally, as in "app[1]".
-std::string ids_below(std::string_view sender) {
-    std::string pattern;
-    for (const char letter : sender) pattern.append(letter == '[' ? "\\" : "").push_back(letter);
-    return pattern + (sender.ends_with('/') ? "*" : "/*");
-}
-
 /// Returns false if the parameter is unknown, or its value is invalid.
 bool set_parameter(PageQuery& query, std::string_view name, const std::string& value) {
     const auto number = parse_number<std::int64_t>(value).value_or(0);
     if (name == "text") query.filter.texts = {value};
     else if (name == "exclude") query.filter.excluded_texts = distinct_words(value);
-    else if (name == "sender") query.filter.clients = {value, ids_below(value)};
+    else if (name == "sender") query.filter.clients = {value};
     else if (name == "phrase") query.is_phrase = true;
     else if (name == "whole_words") query.filter.whole_words = true;
     else if (name == "ignore_case") query.filter.ignores_case = true;

@@ -96,7 +96,8 @@ bool MessageFilter::has_client(const ParsedMessage& message) {
         auto whole = id;
         std::ranges::replace(whole, '\0', '\x01');
         const auto matches = [&](const std::string& glob) {
-            return id == glob || ::fnmatch(glob.c_str(), whole.c_str(), 0) == 0;
+            const bool is_below = id.starts_with(glob) && (glob.ends_with('/') || id[glob.size()] == '/');
+            return id == glob || is_below || ::fnmatch(glob.c_str(), whole.c_str(), 0) == 0;
         };
         last_passed_ = (options_.clients.empty() || std::ranges::any_of(options_.clients, matches)) &&
                        std::ranges::none_of(options_.excluded_clients, matches);

@@ -203,6 +203,8 @@ void WordQuery::require_one_client(std::span<const std::string> globs) {
         const auto known = wildcard == glob.npos ? glob : without_last_word(glob.substr(0, wildcard));
         if (known.empty()) return any_of.clear();
         any_of.push_back(key_of(known, KeyKind::client));
+        if (wildcard == glob.npos)
+            any_of.push_back(key_of(std::string{glob} + '/', KeyKind::client));  // the ids below it
     }
 }
 
