@@ -19,7 +19,7 @@ database.executescript("""
 """)
 [(cursor,)] = database.execute("SELECT cursor FROM progress")
 
-with anel.Reader(feeds, start=cursor, key_file=os.environ.get("ANEL_KEY") or None) as reader:
+with anel.Reader(feeds, name="counts", start=cursor, key_file=os.environ.get("ANEL_KEY") or None) as reader:
     for message in reader:
         with database:  # one transaction: after a crash both changes are there, or neither is
             database.execute("INSERT INTO counts VALUES (?, 1) ON CONFLICT DO UPDATE SET times = times + 1",

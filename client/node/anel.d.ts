@@ -9,7 +9,7 @@ export class AnelError extends Error {
   code: string;
   /** True if the message may have been stored. Otherwise it was not, and sending it again creates no duplicate. */
   unknown: boolean;
-  /** For `removed` and `damaged`, the first sequence after the missing messages. */
+  /** For a reader whose next messages are missing, damaged or replaced, the sequence at which to go on. */
   resume?: number;
 }
 
@@ -55,13 +55,24 @@ export interface Message {
 /** Reads each durable message once and in order, and waits for new ones. Use it in one loop at a time. */
 export class Reader implements AsyncIterable<Message> {
   /**
-   * @param options.start "oldest" (the default), "end" (as of the first read), a cursor, or the first sequence to read.
+   * @param options.start "oldest", "end" (as of the first read), a cursor, or the first sequence to read. By default, the reader
+   *   starts where its name is, or else at the oldest message.
+   * @param options.name commits the cursor under this name, so that retention keeps all unread messages. A start at a cursor,
+   *   a sequence or "oldest" moves the name there, also backward; "end" applies only to a new name. A message counts as handled
+   *   once the loop asks for the next one.
    * @param options.keyFile the path of a file from `anel key new`.
    * @throws TypeError if an argument is invalid, or the error from reading the key file.
    */
-  constructor(feeds: Addresses, options?: { start?: string | number | undefined; keyFile?: string | undefined });
-  /** @throws AnelError `removed`, `damaged`, `other_history`, `other_ledger` or `malformed`. */
+  constructor(feeds: Addresses, options?: { start?: string | number | undefined; name?: string | undefined; keyFile?: string | undefined });
+  /** @throws AnelError `removed`, `damaged`, `other_history`, `other_ledger`, `name_refused`, `needs_key` or `malformed`. */
   [Symbol.asyncIterator](): AsyncIterator<Message>;
+  /**
+   * Marks all messages yielded so far as handled, also after the loop has ended. Call this before a named reader exits, or
+   * a start from its name repeats the last few messages.
+   * @returns false if no node has confirmed it within `timeoutMs` (10,000 by default).
+   * @throws AnelError `name_refused`, `other_history` or `other_ledger`.
+   */
+  done(timeoutMs?: number): Promise<boolean>;
   /** Ends the loop, even while it waits for a message. */
   close(): void;
 }

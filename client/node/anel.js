@@ -1,9 +1,10 @@
-// Anel's client and reader for Node.js. anel.d.ts documents the calls, and docs/reference/protocol.md, section 1.1, has the rules.
+// Anel's client for Node.js. anel.d.ts documents the calls, and docs/reference/protocol.md, section 1.1, has the rules.
 import { randomBytes } from "node:crypto";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { AnelError, Link, readKey } from "./link.js";
 
 export { AnelError };
+export { Reader } from "./reader.js";
 
 const BATCH_BYTES = 256 * 1024; // a larger message goes in a batch of its own
 const QUEUE_BYTES_MAX = 64 * 1024 * 1024;
@@ -13,7 +14,6 @@ const NAME_BYTES_MAX = 47; // leaves room for the random part of a client id
 const KEY_BYTES_MAX = 255;
 const KEYED_BATCH_MAX = 128; // each is a request of its own, and all must fit into the socket's send queue
 const EVICTABLE_AFTER_MS = 1000; // an idle session is confirmed first, so that its eviction costs no message
-const EMPTY_FETCHES_MAX = 5;
 
 export class Client {
   #link;
@@ -195,55 +195,5 @@ function assignSequences(batch, index, runs) {
   while (runs.length) {
     const [start, count] = runs.splice(-2);
     for (let sequence = start + count - 1; sequence >= start && index >= 0; sequence--) batch[index--].sequence = sequence;
-  }
-}
-
-export class Reader {
-  #link;
-  #cursor; // after the last message that was yielded; "oldest" or "end" until a node has answered
-
-  constructor(feeds, { start = "oldest", keyFile, ...others } = {}) {
-    if (Object.keys(others).length) throw new TypeError("invalid options: expected { start, keyFile }");
-    this.#link = new Link(feeds, readKey(keyFile).curve);
-    this.#cursor = typeof start === "number" ? `:${start - 1}:` : start;
-    if (!/^(oldest|end|[\da-f]*:\d+:[\da-f]*)$/.test(this.#cursor))
-      throw new TypeError(`invalid start '${start}': expected "oldest", "end", a cursor, or a sequence of 1 or more`);
-  }
-
-  async *[Symbol.asyncIterator]() {
-    try {
-      for (let empty = 0; ; ) {
-        const rows = await this.#link.retry(() => this.#fetch());
-        for (const [sequence, round, time, node, payload, cursor, clientId] of rows) {
-          if (this.#link.isClosed) return;
-          this.#cursor = cursor;
-          yield { sequence, round, time, node, payload, cursor, clientId: clientId?.toString() ?? null };
-        }
-        empty = rows.length ? 0 : empty + 1;
-        if (empty && empty % EMPTY_FETCHES_MAX === 0) this.#link.switchNode(); // this node may be a lagging replica
-      }
-    } catch (error) {
-      if (!this.#link.isClosed) throw error;
-    } finally {
-      this.#link.switchNode();
-    }
-  }
-
-  close() {
-    this.#link.close();
-  }
-
-  async #fetch() {
-    await this.#link.connect();
-    if (!this.#cursor.includes(":")) {
-      const [ledger, , oldest, end] = await this.#link.ask(["find", 0, 0, 0], "bounds");
-      this.#cursor = `${ledger}:${this.#cursor === "end" ? end : oldest - 1}:`;
-    }
-    const [cursor, , rows] = await this.#link.ask(["fetch", this.#cursor, 4 * BATCH_BYTES], "messages");
-    const [ledger, last] = this.#cursor.split(":");
-    if (!cursor.startsWith(ledger) || rows.some(([sequence], index) => sequence !== Number(last) + 1 + index))
-      throw new AnelError("malformed", `the feed's response does not follow the cursor ${this.#cursor}`);
-    if (!rows.length) this.#cursor = cursor; // adds the ledger id and the hash, if they were missing
-    return rows;
   }
 }

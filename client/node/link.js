@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Packr } from "msgpackr";
 import { Dealer } from "zeromq";
 
-const FINAL = ["too_large", "malformed", "conflict", "wrong_name", "other_ledger", "other_history", "removed", "damaged"];
+const FINAL = ["too_large", "malformed", "conflict", "wrong_name", "name_refused", "other_ledger", "other_history", "removed", "damaged"];
 const SILENT = ["EAGAIN", "unreachable"];
 const TIMEOUT_MS = 2000; // grows while no node answers, to allow for slow disks and networks
 const TIMEOUT_MS_MAX = 128_000;
@@ -49,9 +49,11 @@ export class Link {
   #timeouts = 0; // since the last success
   #wasServed = false;
   isClosed = false;
+  first; // the first node that was given
 
   constructor(nodes, curve) {
     this.#nodes = [...new Set(String(nodes).split(",").flatMap(expandPorts))];
+    this.first = this.#nodes[0];
     this.#curve = curve;
   }
 
@@ -136,7 +138,7 @@ export class Link {
       const answers = [...errors.values()].filter(({ code }) => !SILENT.includes(code));
       // If a ring that has served us is closed later, the operator can still open it again.
       const areFinal = answers.every(({ code }) => FINAL.includes(code) || (code === "needs_key" && !this.#wasServed));
-      const ours = answers.find(({ code }) => code !== "other_ledger"); // another ring knows nothing about our silent nodes
+      const ours = answers.find(({ code, resume }) => code !== "other_ledger" || resume); // another ring knows nothing about our silent nodes
       deadline = areFinal && ours ? Math.min(deadline, performance.now() + SILENT_NODE_MS) : Infinity;
       if (areFinal && (answers.length === errors.size || performance.now() > deadline)) throw ours ?? answers[0];
       if (hasWarned || ours?.code === "busy") continue;

@@ -32,6 +32,13 @@ Result<Selection> selection_of(const ReaderOptions& options) {
     return selection;
 }
 
+Truth truth_of(const ReaderOptions& options) {
+    const bool is_absolute = std::holds_alternative<from::Oldest>(options.start) ||
+                             std::holds_alternative<Sequence>(options.start) ||
+                             std::holds_alternative<from::Cursor>(options.start);
+    return is_absolute ? Truth::reader : Truth::name;
+}
+
 /// Maps a permanent read error to its public code.
 Code code_of(ReadFault fault) {
     if (fault == ReadFault::other_ledger) return Code::other_ledger;
@@ -49,7 +56,8 @@ public:
     Body(std::unique_ptr<FeedSource> source, const Selection& selection, const ReaderOptions& options)
         : source_{std::move(source)}, selection_{selection}, outage_{options.on_warning} {
         if (options.name.empty()) tailer_.emplace(*source_, selection_);
-        else named_.emplace(*source_, options.name);
+        else
+            named_.emplace(*source_, options.name, truth_of(options), [this](const auto& line) { outage_.warn(line); });
     }
 
     tl::expected<std::optional<ReadMessage>, Unreadable> next(std::chrono::milliseconds timeout) {
@@ -103,12 +111,11 @@ private:
         return {};
     }
 
-    /// Resumes a named reader from its committed cursor, or registers the reader if its name is new. Returns false on
-    /// timeout.
+    /// Finds the start of a named reader, and commits it. Returns false on timeout.
     ReadResult<bool> take_name(std::chrono::steady_clock::time_point deadline) {
         if (!ANEL_TRY(named_->fetch(time_until(deadline)))) return false;
         if (!tailer_) {
-            selection_.resume(named_->committed());
+            selection_.resume(named_->start());
             tailer_.emplace(*source_, selection_);
         }
         if (!ANEL_TRY(tailer_->start(time_until(deadline)))) return false;

@@ -24,7 +24,8 @@ struct Command {
     /// Hints for users who try an option from a similar program. Each entry pairs a space-separated list of such
     /// options with our alternative.
     std::vector<std::pair<std::string_view, std::string_view>> hints{};
-    std::vector<std::string_view> synonyms{};  ///< other names that users may guess for this command
+    std::vector<std::string_view> synonyms{};   ///< other names that users may guess for this command
+    std::vector<std::string>* typed = nullptr;  ///< if set, receives the command's name and arguments
 
     /// @return the new option, valid until the next call
     Option& add(const std::string& option, const Destination& destination, const std::string& help,

@@ -22,6 +22,8 @@ inline constexpr int exit_usage = 2;
 
 /// Escapes unprintable characters, since a message may contain untrusted file names.
 [[nodiscard]] std::string printable(std::string_view text);
+/// Quotes the text if necessary, so that a shell reads it as one word.
+[[nodiscard]] std::string shell_word(std::string_view text);
 /// Prints lines that may contain a user's text. A terminal gets them as printable() does, and anything else exactly.
 void print_lines(std::string_view lines);
 /// Prints "anel COMMAND: text" to standard error, and returns `exit_code`.

@@ -61,13 +61,14 @@ Result<FeedRequest> read_find(FieldReader& reader) {
     return search;
 }
 
-Result<FeedRequest> read_commit(FieldReader& reader) {
+Result<FeedRequest> read_commit(FieldReader& reader, std::uint32_t fields) {
     CommitCursor commit;
     if (!read_field(reader, commit.name)) return reader.wrong("the name", "a string");
     const bool is_valid = read_field(reader, commit.done);
     if (!reader.ok()) return reader.wrong("the cursor", cursor_form);
     if (!is_valid) return bad_frame(fmt::format("invalid cursor: must be empty, or {}", cursor_form));
     if (!read_field(reader, commit.may_make)) return reader.wrong("make", "0 or 1");
+    if (fields == 4 && !read_field(reader, commit.rewinds)) return reader.wrong("rewind", "0 or 1");
     return commit;
 }
 
@@ -195,9 +196,11 @@ Bytes encode(const FeedRequest& request) {
         return read->wants_file_starts ? message(feed_protocol_version, "read", cursor, read->bytes, std::uint64_t{1})
                                        : message(feed_protocol_version, "read", cursor, read->bytes);
     }
-    if (const auto* commit_cursor = std::get_if<CommitCursor>(&request)) {
-        return message(feed_protocol_version, "commit", commit_cursor->name, text_if_any(commit_cursor->done),
-                       one_if(commit_cursor->may_make));
+    if (const auto* commit = std::get_if<CommitCursor>(&request)) {
+        const auto done = text_if_any(commit->done);
+        const auto make = one_if(commit->may_make);
+        return commit->rewinds ? message(feed_protocol_version, "commit", commit->name, done, make, std::uint64_t{1})
+                               : message(feed_protocol_version, "commit", commit->name, done, make);
     }
     if (const auto* filtered = std::get_if<FeedSearch>(&request)) return encode_search(*filtered);
     const auto& search = std::get<Search>(request);
@@ -249,8 +252,9 @@ Result<FeedRequest> decode_feed_request(BytesView frame) {
     if (kind == "fetch" && fields != 2) {
         return bad_frame(fmt::format("fetch must have 2 fields (cursor, bytes), but has {}", fields));
     }
-    if (kind == "commit" && fields != 3) {
-        return bad_frame(fmt::format("commit must have 3 fields (name, cursor, make), but has {}", fields));
+    if (kind == "commit" && fields != 3 && fields != 4) {
+        return bad_frame(
+            fmt::format("commit must have 3 or 4 fields (name, cursor, make, rewind), but has {}", fields));
     }
     if (kind == "find" && fields != 3) {
         return bad_frame(fmt::format("find must have 3 fields (since, until, offset), but has {}", fields));
@@ -259,7 +263,7 @@ Result<FeedRequest> decode_feed_request(BytesView frame) {
         return bad_frame(fmt::format("read must have 2 or 3 fields (cursor, bytes, files), but has {}", fields));
     }
     auto request = kind == "find"     ? read_find(reader)
-                   : kind == "commit" ? read_commit(reader)
+                   : kind == "commit" ? read_commit(reader, fields)
                                       : read_read(reader, kind, fields);
     return request && !reader.done() ? bad_frame("unexpected bytes after the request") : request;
 }

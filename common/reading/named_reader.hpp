@@ -1,9 +1,9 @@
 // The client side of a named reader, for both folders and feeds. The data folder stores the reader's committed cursor,
 // and retention keeps everything after it (docs/guides/retention.md). Use a Tailer to read the messages:
 //
-//     NamedReader named{source, "billing"};
-//     named.fetch(wait);                           // repeat until true; skip if you store your own cursor
-//     if (named.committed()) selection.start = *named.committed();
+//     NamedReader named{source, "billing", Truth::name, warn};
+//     named.fetch(wait);                           // repeat until true
+//     selection.resume(named.start());
 //     tailer.start(wait);                          // repeat until true
 //     named.commit_cursor(tailer.cursor(), wait);  // repeat until true; this registers the name
 //     while (...) { tailer.next(wait); ...; named.commit_if_due(tailer.cursor(), steady_now()); }
@@ -11,6 +11,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -24,20 +25,32 @@ namespace anel {
 /// Fails with `bad_configuration` if the name is not valid for a reader.
 [[nodiscard]] Result<void> check_reader_name(std::string_view name);
 
+/// Decides whose position counts if a reader and its name disagree.
+enum class Truth {
+    name,    ///< the reader resumes where its name is
+    reader,  ///< the reader has its own position, and its name follows it, also backward
+};
+
 /// All functions can fail like MessageSource::commit_cursor().
 class NamedReader {
 public:
+    using Warn = std::function<void(const std::string&)>;
+
     /// @param source  must outlive this object, and may be shared with a Tailer
-    NamedReader(MessageSource& source, std::string name) : source_{source}, name_{std::move(name)} {}
+    /// @param warn  is told whenever the name moves backward
+    NamedReader(MessageSource& source, std::string name, Truth truth, Warn warn)
+        : source_{source}, name_{std::move(name)}, truth_{truth}, warn_{std::move(warn)} {}
 
     [[nodiscard]] const std::string& name() const { return name_; }
     /// Returns the last known committed cursor, or nullopt if the name does not exist or has not been fetched.
     [[nodiscard]] const std::optional<Cursor>& committed() const { return committed_; }
+    /// Returns the cursor that overrides the reader's start, if any. Call fetch() first.
+    [[nodiscard]] std::optional<Cursor> start() const { return truth_ == Truth::name ? committed_ : std::nullopt; }
 
     /// Fetches the committed cursor, unless that has already been done. Returns false on timeout.
     [[nodiscard]] ReadResult<bool> fetch(std::chrono::milliseconds wait);
     /// Marks all messages up to `done` as processed. The first call registers the reader if necessary. If the reader is
-    /// later deleted, further calls fail with `name_refused`. A committed cursor never moves backward.
+    /// later deleted, further calls fail with `name_refused`.
     /// @return false on timeout. Retry after a timeout or a temporary error.
     [[nodiscard]] ReadResult<bool> commit_cursor(const Cursor& done, std::chrono::milliseconds wait);
     /// A non-blocking commit for use in a read loop. It commits at most five times per second, and only returns
@@ -47,10 +60,15 @@ public:
     [[nodiscard]] const std::string& last_error() const { return last_error_; }
 
 private:
+    [[nodiscard]] bool must_rewind_to(const Cursor& done) const {
+        return truth_ == Truth::reader && committed_ && committed_->sequence > done.sequence;
+    }
     [[nodiscard]] ReadResult<bool> ask(const CommitCursor& request, std::chrono::milliseconds wait);
 
     MessageSource& source_;
     std::string name_;
+    Truth truth_;
+    Warn warn_;
     bool has_fetched_ = false;
     std::optional<Cursor> committed_;
     std::optional<CommitCursor> asked_;  ///< the outstanding request

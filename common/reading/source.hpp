@@ -60,6 +60,7 @@ struct CommitCursor {
     std::string name;
     std::optional<Cursor> done{};  ///< the cursor to commit, or nullopt to only fetch the current one
     bool may_make = false;         ///< register the reader if it is new; `done` must be set
+    bool rewinds = false;          ///< move the reader back if it is ahead of `done`
     friend bool operator==(const CommitCursor&, const CommitCursor&) = default;
 };
 /// A named reader's committed cursor.
@@ -93,14 +94,20 @@ enum class ReadFault {
 struct ReadError {
     ReadFault fault;
     std::string text;               ///< a one-line description of the cause and the affected sequences
-    Sequence resume;                ///< the next readable message for `removed` and `damaged` if known, otherwise 0
+    Sequence resume;                ///< the message at which to go on if that is known, otherwise 0
     bool is_accepted_loss = false;  ///< the messages were `removed` by an adoption, so no repair can bring them back
+    bool may_be_stale = false;      ///< the folder is on a share, whose cached files can look like damage
 
     ReadError(ReadFault kind, std::string why, Sequence next = {}) : fault{kind}, text{std::move(why)}, resume{next} {}
     /// Implicit, so that ledger errors can be propagated directly.
     ReadError(const Error& error)  // NOLINT(google-explicit-constructor)
         : ReadError{error.code == ErrorCode::folder_unusable ? ReadFault::no_ledger : ReadFault::unreadable,
                     error.message()} {}
+    /// Whether only the cursor's ledger id is out of date, because a restore or an adoption has kept its history. The
+    /// reader then drops that id and continues.
+    [[nodiscard]] bool is_inherited(const Cursor& cursor) const {
+        return fault == ReadFault::other_ledger && cursor.ledger != LedgerId{} && resume == cursor.sequence.next();
+    }
     friend bool operator==(const ReadError&, const ReadError&) = default;
 };
 
@@ -140,8 +147,7 @@ public:
     /// Also fails with `other_ledger` or `other_history` if the cursor does not fit, or with `removed`.
     [[nodiscard]] virtual ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
                                                                     std::chrono::milliseconds wait) = 0;
-    /// Advances a named reader's committed cursor and returns it. The cursor never moves backward. A pending read() is
-    /// not affected.
+    /// Moves a named reader's committed cursor and returns it. A pending read() is not affected.
     /// Also fails with `name_refused`, or with `other_ledger` or `other_history` if the cursor does not fit.
     [[nodiscard]] virtual ReadResult<std::optional<CommittedCursor>> commit_cursor(const CommitCursor& request,
                                                                                    std::chrono::milliseconds wait) = 0;

@@ -14,15 +14,31 @@ constexpr std::size_t batch_bytes = 256 * 1024;
 }  // namespace
 
 ReadResult<bool> Tailer::start(std::chrono::milliseconds wait) {
+    auto started = find_start(wait);
+    const auto* given = std::get_if<Cursor>(&selection_.start);
+    if (started || !start_again_if_inherited(started.error(), given != nullptr ? *given : cursor_)) return started;
+    return find_start(wait);
+}
+
+bool Tailer::start_again_if_inherited(const ReadError& error, Cursor cursor) {
+    if (!error.is_inherited(cursor)) return false;
+    cursor.ledger = {};
+    selection_.start = cursor;
+    has_bounds_ = is_started_ = false;
+    return true;
+}
+
+ReadResult<bool> Tailer::find_start(std::chrono::milliseconds wait) {
     // Verify the cursor before asking for the bounds. During verification, the source fails over if its node belongs to
     // another ring. This ensures that we get the bounds from the right ring.
-    if (const auto* given = std::get_if<Cursor>(&selection_.start); given != nullptr && !bounds_) {
+    if (const auto* given = std::get_if<Cursor>(&selection_.start); given != nullptr && !has_bounds_) {
         if (!ANEL_TRY(check(*given, wait))) return false;
     }
-    if (!bounds_) {
-        bounds_ = ANEL_TRY(source_.find(selection_.search, wait));
-        if (!bounds_) return false;
-        seek_in(*bounds_);
+    if (!has_bounds_) {
+        const auto found = ANEL_TRY(source_.find(selection_.search, wait));
+        if (!found) return false;
+        has_bounds_ = true;
+        seek_in(bounds_ = *found);
         // Verify the cursor again, because find() reloads the ledger, which may have been rolled back in the meantime.
         is_started_ = false;
     }
@@ -65,6 +81,7 @@ ReadResult<std::span<const RoundText>> Tailer::next(std::chrono::milliseconds wa
     if (!ANEL_TRY(start(wait)) || is_done()) return rounds_;
     if (!removed_) {
         auto batch = source_.read(cursor_, batch_bytes, wait);
+        if (!batch && start_again_if_inherited(batch.error(), cursor_)) return rounds_;
         if (batch || batch.error().fault != ReadFault::removed || !wants_oldest_) {
             if (const auto answer = ANEL_TRY(std::move(batch))) take(*answer);
             return rounds_;
@@ -84,12 +101,12 @@ ReadResult<std::span<const RoundText>> Tailer::next(std::chrono::milliseconds wa
 void Tailer::take(const ReadBatch& batch) {
     has_caught_up_ = batch.next.sequence >= batch.end;
     if (batch.rounds.empty()) cursor_ = batch.next;
-    if (cursor_.sequence > bounds_->end) wants_oldest_ = false;  // a filter has skipped new messages
+    if (cursor_.sequence > bounds_.end) wants_oldest_ = false;  // a filter has skipped new messages
     for (const auto& whole : batch.rounds) {
         const bool is_late = selection_.search.is_late(whole.wall_us);
         // Stop at a round whose time is after `until`, but only if it comes after the last match. If a clock was wrong,
         // such a round can also appear between two matching rounds.
-        if (is_late && whole.first > bounds_->last) last_ = cursor_.sequence;
+        if (is_late && whole.first > bounds_.last) last_ = cursor_.sequence;
         if (is_done()) return;
         const auto round = last_ ? whole.front(last_->value - cursor_.sequence.value) : whole;
         cursor_ = {batch.next.ledger, round.last(), round.hash};

@@ -21,17 +21,18 @@ struct Selection {
     bool without_gaps = false;
     bool follow = false;  ///< wait for new messages instead of stopping at the current end of the ledger
 
-    /// Resumes from a saved cursor, unless `start` is already a cursor. Also clears `since` and `offset`. They select
-    /// where the first run starts, and could make a later run skip messages.
-    /// @param cursor  nullopt on the first run
+    /// Resumes from a saved cursor. Also clears `since` and `offset`. They select where the first run starts, and could
+    /// make a later run skip messages.
+    /// @param cursor  nullopt keeps the start
     void resume(const std::optional<Cursor>& cursor) {
         without_gaps = true;
-        if (!cursor || std::holds_alternative<Cursor>(start)) return;
+        if (!cursor) return;
         start = *cursor;
         search = {.until = search.until};
     }
 };
 
+/// Continues in a restored or adopted ledger that has kept the history up to the cursor.
 /// All functions can fail like MessageSource::read().
 class Tailer {
 public:
@@ -50,13 +51,16 @@ public:
 
     // The following accessors are valid once start() has succeeded.
     /// Returns the ledger's bounds as of start().
-    [[nodiscard]] const Bounds& bounds() const { return *bounds_; }
+    [[nodiscard]] const Bounds& bounds() const { return bounds_; }
     /// Returns the position after the last message that was returned or skipped.
     [[nodiscard]] const Cursor& cursor() const { return cursor_; }
     /// Returns true if the last call reached the end of the ledger.
     [[nodiscard]] bool has_caught_up() const { return has_caught_up_; }
 
 private:
+    [[nodiscard]] ReadResult<bool> find_start(std::chrono::milliseconds wait);
+    /// If the error shows that the ledger has inherited the cursor, starts again there, and returns true.
+    bool start_again_if_inherited(const ReadError& error, Cursor cursor);
     /// Verifies the cursor with the source and makes it the starting position. Returns false on timeout.
     [[nodiscard]] ReadResult<bool> check(const Cursor& cursor, std::chrono::milliseconds wait);
     void seek_in(const Bounds& bounds);
@@ -65,7 +69,8 @@ private:
 
     MessageSource& source_;
     Selection selection_;
-    std::optional<Bounds> bounds_;
+    Bounds bounds_;
+    bool has_bounds_ = false;
     bool is_started_ = false;
     bool wants_oldest_ = false;  ///< reading starts at the oldest message, and nothing has been read yet
     bool has_caught_up_ = false;

@@ -11,17 +11,6 @@
 #include "ring/ledger/check_start.hpp"
 
 namespace anel {
-namespace {
-
-constexpr auto was_restored = "a backup or a snapshot was restored";
-
-}  // namespace
-
-ReadError ends_before(const Cursor& cursor, Sequence end) {
-    return {ReadFault::other_history,
-            fmt::format("{}: the ledger ends with {}, and no longer has {} that the reader already received",
-                        was_restored, end.value, sequences_text(end.next(), cursor.sequence))};
-}
 
 ReadResult<void> FolderReader::refresh(Sequence needed) {
     const auto writer = rounds_ ? rounds_->remote_writer() : std::nullopt;
@@ -56,10 +45,14 @@ ReadResult<void> FolderReader::refresh_fully() {
     return refresh();
 }
 
+Result<Sequence> FolderReader::oldest() const {
+    return std::min(ANEL_TRY(rounds_->output().first_kept()).base_sequence, end()).next();
+}
+
 ReadResult<Bounds> FolderReader::find(const Search& search) {
     ANEL_TRY(refresh_fully());
     const auto& identity = rounds_->ledger().file.identity();
-    const Sequence oldest = std::min(ANEL_TRY(rounds_->output().first_kept()).base_sequence, end()).next();
+    const Sequence first_kept = ANEL_TRY(oldest());
     auto found = std::optional{SequenceRange{{1}, end()}};
     if (search.since != 0 || search.until != 0) found = ANEL_TRY(find_by_time(*rounds_, search));
     if (!found) {
@@ -78,7 +71,7 @@ ReadResult<Bounds> FolderReader::find(const Search& search) {
     rounds_->close_files();
     return Bounds{.ledger = identity.id,
                   .format = identity.format,
-                  .oldest = oldest,
+                  .oldest = first_kept,
                   .end = end(),
                   .first = found->first,
                   .last = found->last,
@@ -132,45 +125,6 @@ ReadResult<ReadBatch> FolderReader::read_after(const Cursor& cursor, std::size_t
     batch.next = {batch.next.ledger, batch.rounds.back().last(), batch.rounds.back().hash};
     batch.begins_file = file_of(wanted).base_sequence == cursor.sequence;
     return batch;
-}
-
-ReadResult<Cursor> FolderReader::check(const Cursor& cursor) {
-    const LedgerId ledger = rounds_->ledger().file.identity().id;
-    const auto at = cursor.sequence.value;
-    if (cursor.ledger != LedgerId{} && cursor.ledger != ledger) {
-        std::string why = "it belongs to another ring";
-        if (are_related(cursor.ledger, ledger)) why = "one of them was created by a restore or repair";
-        if (const auto left = identity().left(cursor.ledger)) {
-            why = fmt::format(
-                "this ledger was created by a restore or repair, and the two have the same messages up to sequence {}",
-                left->value);
-        }
-        return read_failure(ReadFault::other_ledger,
-                            fmt::format("the reader is at sequence {} of ledger {:016x}, but this is ledger {:016x}, "
-                                        "which ends at sequence {}: {}",
-                                        at, cursor.ledger.value, ledger.value, end().value, why));
-    }
-    const auto entry = at > 0 && cursor.sequence <= end() ? ANEL_TRY(round_of(cursor.sequence)) : std::nullopt;
-    const Cursor found{ledger, cursor.sequence, entry ? entry->hash : cursor.hash};
-    if (cursor.hash == 0 || (entry && entry->hash == cursor.hash)) return found;
-    if (entry) {
-        return read_failure(ReadFault::other_history,
-                            fmt::format("{}: the message at the reader's position (sequence {}) has changed, and "
-                                        "earlier ones may have too; the ledger ends at sequence {}",
-                                        was_restored, at, end().value));
-    }
-    // The cursor cannot be verified because its file was deleted, so accept it. If the next message is gone too, the
-    // next read will report an error.
-    if (cursor.sequence <= end() && ANEL_TRY(rounds_->output().is_removed(file_of(cursor.sequence)))) return found;
-    if (cursor.sequence <= end()) {
-        return read_failure(ReadFault::damaged,
-                            fmt::format("the reader's cursor at sequence {} cannot be checked, because {} has no "
-                                        "entry for it: restore that file",
-                                        at, index_name(file_of(cursor.sequence).number)),
-                            cursor.sequence.next());
-    }
-    if (ANEL_TRY(rounds_->may_be_behind())) return found;
-    return tl::unexpected{ends_before(cursor, end())};
 }
 
 Result<std::optional<IndexEntry>> FolderReader::round_of(Sequence sequence) {

@@ -12,9 +12,6 @@
 
 namespace anel {
 
-/// Returns the error for a cursor that points past the end of the ledger.
-[[nodiscard]] ReadError ends_before(const Cursor& cursor, Sequence end);
-
 /// Stands for the last durable round when that is not known. No counter reaches it.
 inline constexpr Round unknown_round{UINT64_MAX};
 
@@ -66,6 +63,8 @@ public:
     [[nodiscard]] const LedgerIdentity& identity() const { return rounds_->ledger().file.identity(); }
     [[nodiscard]] Sequence end() const { return rounds_->last_sequence(); }
     [[nodiscard]] Round last_round() const { return rounds_->last_round(); }
+    /// Returns the error for a cursor that points past the end of the ledger.
+    [[nodiscard]] ReadError ends_before(const Cursor& cursor) const;
     /// See DurableRounds::text_end().
     /// Fails like DurableRounds::text_end().
     [[nodiscard]] Result<std::optional<std::uint64_t>> text_end() { return rounds_->text_end(); }
@@ -94,6 +93,13 @@ private:
     /// Checks that the ledger contains the cursor. Returns the cursor with its ledger id and, if known, its hash filled
     /// in.
     [[nodiscard]] ReadResult<Cursor> check(const Cursor& cursor);
+    /// Like check(), but ignores the ledger id.
+    [[nodiscard]] ReadResult<Cursor> check_history(const Cursor& cursor);
+    /// Returns the error for a cursor with another ledger id. See ReadError::is_inherited().
+    [[nodiscard]] ReadError other_ledger(const Cursor& cursor);
+    [[nodiscard]] ReadError other_history(std::string_view what) const;
+    /// Returns the first message that has not been deleted on purpose.
+    [[nodiscard]] Result<Sequence> oldest() const;
     [[nodiscard]] const OutputFile& file_of(Sequence sequence) const { return manifest().with_sequence(sequence); }
     /// Loads rounds into `loaded_`, starting at `first`, until it has read `bytes` or reaches a damaged round.
     [[nodiscard]] Result<void> load(const IndexEntry& first, std::size_t bytes);

@@ -19,11 +19,12 @@ tl::unexpected<ReadError> refuse_name(const std::string& name, std::string_view 
 /// Both hints keep the reader's position. A reader that is merely removed would deliver the whole log again.
 tl::unexpected<ReadError> refuse_other_key(const ReaderName& reader) {
     if (reader.key.empty()) {
-        return refuse_name(reader.name,
-                           fmt::format("was created without a key, so a key cannot use it: choose another name, or run "
-                                       "anel reader remove {0} and then resume at sequence {1} (--sequence {1}.. with "
-                                       "anel read or anel watch)",
-                                       reader.name, reader.committed_to.next().value));
+        return refuse_name(
+            reader.name,
+            fmt::format("was created without a key, so a key cannot use it: choose another name, or run "
+                        "anel reader remove {0} and then start once at sequence {1} (--sequence {1}.. with "
+                        "anel read or anel watch)",
+                        reader.name, reader.committed_to.next().value));
     }
     return refuse_name(reader.name, fmt::format("belongs to the key {0}: choose another name, or use a key that may "
                                                 "use the client id {0} (anel key new NAME --ids {0})",
@@ -71,14 +72,18 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
     if (found && found->is_hold()) return refuse_name(name, "is the hold of a backup: choose another name");
     if (found && found->committed_to > end())
         ANEL_TRY(refresh(found->committed_to));  // another process may have just advanced the cursor
-    // Reject a cursor that is past the end. Otherwise the reader would silently skip new messages until the ledger
+    // Do not hand out a cursor that is past the end. The reader would silently skip new messages until the ledger
     // reached it.
-    if (found && found->committed_to > end() && !ANEL_TRY(rounds_->may_be_behind())) {
-        return tl::unexpected{ends_before({.sequence = found->committed_to}, end())};
-    }
+    if (!request.done && found && found->committed_to > end() && !ANEL_TRY(rounds_->may_be_behind()))
+        return tl::unexpected{ends_before({.sequence = found->committed_to})};
     if (const auto live = check_not_backup(rounds_->ledger().folders); !live)
         return read_failure(ReadFault::name_refused, live.error().message());
-    if (request.done) ANEL_TRY(read(*request.done, 0));  // a zero-byte read validates the cursor
+    bool may_make = request.may_make;
+    // A zero-byte read validates the cursor.
+    if (auto checked = request.done ? read(*request.done, 0) : ReadBatch{}; !checked) {
+        if (!checked.error().is_inherited(*request.done)) return forward_error(checked);
+        may_make = true;  // the name may be newer than the backup that was restored
+    }
     // Cap the cursor at our last message, because the reader may have switched from a replica that is further ahead.
     const Sequence done = std::min(request.done.value_or(Cursor{}).sequence, end());
     // Sync the rounds before storing the cursor, so that a power cut cannot leave it pointing past the end of the
@@ -89,30 +94,31 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
             return cannot_commit(name, synced.error(), user);
     }
     const auto& folders = rounds_->ledger().folders;
-    if (!found && request.done && request.may_make) {
+    // A name never goes back beyond the oldest remaining file. In a deleted file it could never advance, and would
+    // block retention forever.
+    const auto retained = [&]() -> Result<Sequence> { return std::max(done, Sequence{ANEL_TRY(oldest()).value - 1}); };
+    if (!found && request.done && may_make) {
         const auto all = ANEL_TRY(list_readers(folders));
         ANEL_TRY(check_name_limit(name, all, user));
-        // Start no earlier than the oldest remaining file. A cursor in a deleted file could never advance, and would
-        // block retention forever.
-        const Sequence first = std::max(done, std::min(ANEL_TRY(rounds_->output().first_kept()).base_sequence, end()));
-        const auto made = make_reader(folders, {name, first, user.key});
+        const auto made = make_reader(folders, {name, ANEL_TRY(retained()), user.key});
         if (!made) return cannot_commit(name, made.error(), user);
         found = ANEL_TRY(find_reader(folders, name));  // another process may have created it first
     }
     if (found && !user.may_use_readers_of(found->key)) return refuse_other_key(*found);
     // Make the reader's file durable before reading starts, because the process that created it may have died before
     // syncing the folder.
-    if (found && (!request.done || request.may_make)) {
+    if (found && (!request.done || may_make)) {
         if (const auto synced = sync_reader_names(folders); !synced) return cannot_commit(name, synced.error(), user);
     }
     auto committed_to = found ? std::optional{found->committed_to} : std::nullopt;
     if (request.done) {
-        const auto raised = found ? raise_reader(folders, name, done) : std::optional<Sequence>{};
-        if (!raised) return cannot_commit(name, raised.error(), user);
-        if (!*raised)
+        auto moved = found ? raise_reader(folders, name, done) : std::optional<Sequence>{};
+        if (request.rewinds && moved && *moved > done) moved = lower_reader(folders, name, ANEL_TRY(retained()));
+        if (!moved) return cannot_commit(name, moved.error(), user);
+        if (!*moved)
             return refuse_name(name,
                                "was removed, so its cursor is not committed; restart the reader to create it again");
-        committed_to = *raised;
+        committed_to = *moved;
     }
     CommittedCursor committed{.cursor = {}, .is_replica = ANEL_TRY(is_replica(folders))};
     if (committed_to) committed.cursor = Cursor{identity().id, *committed_to, 0};

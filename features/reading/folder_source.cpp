@@ -1,34 +1,24 @@
 #include "features/reading/folder_source.hpp"
 
-#include <thread>
-
 namespace anel {
 
 template <class Answer>
-ReadResult<std::optional<Answer>> FolderSource::unless_cached(ReadResult<Answer> answer,
-                                                              std::chrono::milliseconds wait) {
-    // Allow enough time for stale metadata to expire. Shared file systems typically cache it for about a second.
-    constexpr std::chrono::seconds cache_timeout{3};
-    const auto since = std::exchange(failing_since_, std::nullopt);
+ReadResult<std::optional<Answer>> FolderSource::mark_if_stale(ReadResult<Answer> answer) {
     if (answer) return std::move(*answer);
-    const auto now = std::chrono::steady_clock::now();
-    const auto fault = answer.error().fault;
-    const bool may_be_cached = fault != ReadFault::malformed && fault != ReadFault::no_ledger;
-    if (!may_be_cached || !reader_.is_remote() || now > since.value_or(now) + cache_timeout)
-        return forward_error(answer);
-    failing_since_ = since.value_or(now);
-    reader_.close();
-    std::this_thread::sleep_for(wait);
-    return std::nullopt;
+    auto& error = answer.error();
+    error.may_be_stale =
+        error.fault != ReadFault::malformed && error.fault != ReadFault::no_ledger && reader_.is_remote();
+    if (error.may_be_stale) reader_.close();
+    return forward_error(answer);
 }
 
-ReadResult<std::optional<Bounds>> FolderSource::find(const Search& search, std::chrono::milliseconds wait) {
-    return unless_cached(reader_.find(search), wait);
+ReadResult<std::optional<Bounds>> FolderSource::find(const Search& search, std::chrono::milliseconds) {
+    return mark_if_stale(reader_.find(search));
 }
 
 ReadResult<std::optional<ReadBatch>> FolderSource::read(const Cursor& cursor, std::size_t bytes,
                                                         std::chrono::milliseconds wait) {
-    return unless_cached(read_or_wait(cursor, bytes, wait), wait);
+    return mark_if_stale(read_or_wait(cursor, bytes, wait));
 }
 
 ReadResult<ReadBatch> FolderSource::read_or_wait(const Cursor& cursor, std::size_t bytes,

@@ -20,17 +20,13 @@ public:
 private:
     [[nodiscard]] ReadResult<ReadBatch> read_or_wait(const Cursor& cursor, std::size_t bytes,
                                                      std::chrono::milliseconds wait);
-    /// Suppresses transient errors on a network or VM share, where stale cached files can look like corruption. After
-    /// an error, this closes the folder, waits, and returns nullopt so that the caller retries. The error is returned
-    /// only if it persists for a few seconds.
+    /// After an error on a network or VM share, closes the folder, so that a retry sees its current files.
     template <class Answer>
-    [[nodiscard]] ReadResult<std::optional<Answer>> unless_cached(ReadResult<Answer> answer,
-                                                                  std::chrono::milliseconds wait);
+    [[nodiscard]] ReadResult<std::optional<Answer>> mark_if_stale(ReadResult<Answer> answer);
 
     std::filesystem::path folder_;
     FolderReader reader_;
     std::optional<RoundWatch> watch_;  ///< created on first use, because inotify instances are limited per user
-    std::optional<std::chrono::steady_clock::time_point> failing_since_;
 };
 
 }  // namespace anel

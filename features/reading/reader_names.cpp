@@ -47,6 +47,12 @@ Result<std::optional<MappedPage>> map_reader(int fd, const std::string& name, bo
     return ANEL_TRY(MappedPage::map(fd, writable, reader_path(name)));
 }
 
+Result<MappedPage> map_to_commit(int fd, const std::string& name) {
+    if (auto page = ANEL_TRY(map_reader(fd, name, true))) return std::move(*page);
+    return failure(ErrorCode::modified_externally, fmt::format("{} is damaged", reader_path(name)),
+                   fmt::format("run anel reader remove {}, and restart the reader", name));
+}
+
 Result<ReaderName> read_reader(int fd, const std::string& name) {
     const auto page = ANEL_TRY(map_reader(fd, name, false));
     if (!page) return ReaderName{name, {}, {}};
@@ -142,14 +148,20 @@ Result<std::optional<Sequence>> raise_reader(const Folders& folders, const std::
                                              Round round) {
     const auto fd = ANEL_TRY(open_reader(folders, name, O_RDWR));
     if (!fd.valid()) return std::nullopt;
-    auto page = ANEL_TRY(map_reader(fd.get(), name, true));
-    if (!page) {
-        return failure(ErrorCode::modified_externally, fmt::format("{} is damaged", reader_path(name)),
-                       fmt::format("run anel reader remove {}, and restart the reader", name));
-    }
-    ANEL_TRY(page->raise(sequence_counter, committed_to.value));
-    if (round.value != 0) ANEL_TRY(page->raise(round_counter, round.value));
-    return Sequence{page->load(sequence_counter)};
+    auto page = ANEL_TRY(map_to_commit(fd.get(), name));
+    ANEL_TRY(page.raise(sequence_counter, committed_to.value));
+    if (round.value != 0) ANEL_TRY(page.raise(round_counter, round.value));
+    return Sequence{page.load(sequence_counter)};
+}
+
+Result<std::optional<Sequence>> lower_reader(const Folders& folders, const std::string& name, Sequence committed_to) {
+    const auto fd = ANEL_TRY(open_reader(folders, name, O_RDWR));
+    if (!fd.valid()) return std::nullopt;
+    auto page = ANEL_TRY(map_to_commit(fd.get(), name));
+    if (const Sequence current{page.load(sequence_counter)}; current <= committed_to) return current;
+    ANEL_TRY(page.store(sequence_counter, committed_to.value));
+    ANEL_TRY(sync_cursor(fd.get(), name));
+    return committed_to;
 }
 
 Result<bool> remove_reader(const Folders& folders, const std::string& name) {

@@ -1,9 +1,9 @@
 // `.anel/readers/<name>` stores the committed cursor of a named reader (docs/guides/retention.md).
 //
-// The file is created atomically with link(), and the cursor is a memory-mapped counter that only increases. A delayed
-// commit therefore cannot move the cursor back or recreate a deleted reader. Commits also work on a full disk. The
-// counter is synced only when retention runs, so a power cut may undo recent commits and cause messages to be delivered
-// again.
+// The file is created atomically with link(), and the cursor is a memory-mapped counter that only a rewind decreases. A
+// delayed commit therefore cannot move the cursor back or recreate a deleted reader. Commits also work on a full disk.
+// The counter is synced only by a rewind and when retention runs, so a power cut may undo recent commits and cause
+// messages to be delivered again.
 //
 // Each incremental backup has such a file too, called its hold (features/backup/hold.hpp). It also counts rounds,
 // because an update needs even those without messages.
@@ -71,6 +71,9 @@ struct ReaderName {
 /// @param round  only for a hold
 [[nodiscard]] Result<std::optional<Sequence>> raise_reader(const Folders& folders, const std::string& name,
                                                            Sequence committed_to, Round round = {});
+/// Durably moves a committed cursor back, unless it is there already. Returns and fails like raise_reader().
+[[nodiscard]] Result<std::optional<Sequence>> lower_reader(const Folders& folders, const std::string& name,
+                                                           Sequence committed_to);
 /// Durably deletes a reader. Returns false if it did not exist.
 [[nodiscard]] Result<bool> remove_reader(const Folders& folders, const std::string& name);
 /// Copies all named readers to another ledger and syncs them. `end` is that ledger's last message, and any cursor

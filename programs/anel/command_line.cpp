@@ -91,6 +91,7 @@ int dispatch(const std::vector<Command>& commands, int argc, char** argv) {
     const auto request = parse_arguments(command->options, std::span{arguments}.subspan(1));
     if (!request) return report_usage(program, explain_usage(*command, request.error().message()));
     if (*request == Request::help) return print_help(commands, command->name);
+    if (command->typed != nullptr) *command->typed = arguments;
     return command->run();
 }
 

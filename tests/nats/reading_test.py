@@ -46,7 +46,7 @@ class Reading(RoundTrip):
             send(4, 5)
             self.assertEqual(self.run_ok("watch", feeds[0], *options, "--count", 1), b"message 4\n")
             self.assert_fails(run("read", ring.data_of(2), *options), 1, "ends at sequence 3; .*others may have more")
-            watch = self.start("watch", ring.data_of(2), *options)
+            watch = self.start("watch", ring.data_of(2), *options, "--exec", "cat")
             ring.nodes[2].start()
             self.assertEqual(watch.stdout.readline(), b"message 5\n")
 

@@ -24,6 +24,16 @@ class TimedOut(AssertionError):
     """A condition did not become true before the timeout."""
 
 
+def run_captured(command, **options):
+    """Like subprocess.run() with capture_output. Standard output is a file, with which a reader may save its position."""
+    with os.fdopen(os.memfd_create("output"), "r" if options.get("text") else "rb") as file:
+        done = subprocess.run(command, check=False, **{"stdout": file, "stderr": subprocess.PIPE, "timeout": TIMEOUT} | options)
+        if "stdout" not in options:
+            file.seek(0)
+            done.stdout = file.read()
+    return done
+
+
 def wait_until(condition, what, step=0.01):
     """Polls condition() every `step` seconds and returns its first true result. `what` describes the condition in the
     failure message."""

@@ -34,9 +34,11 @@ class AsyncioReader:
 class CppReader:
     """Controls the C++ reader through the program in reader_driver.cpp."""
 
-    def __init__(self, feeds, start="oldest", key_file=None, name=None):
+    def __init__(self, feeds, start=None, key_file=None, name=None):
         if isinstance(start, datetime):
             words = ["time", (start - EPOCH) // MICROSECOND]
+        elif start is None:
+            words = ["committed", ""]
         else:
             words = ["sequence" if isinstance(start, int) else start if start in ("oldest", "end") else "cursor", start]
         command = [os.path.join(BINARIES, "reader_driver"), feeds, *words, key_file or "", name or ""]

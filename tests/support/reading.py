@@ -14,6 +14,7 @@ import subprocess
 import unittest
 import urllib.parse
 
+from tests.support.harness import run_captured
 from tests.support.load import numbers_in
 from tests.support.process import BINARIES, TIMEOUT, Dealer, Ring, wait_until
 from tests.support.readers import ANEL
@@ -25,8 +26,7 @@ csv.field_size_limit(2**30)
 
 def run(*words, **options):
     """Runs `anel`. Returns its exit code, its standard output as bytes, and its standard error as text."""
-    done = subprocess.run([ANEL, *map(str, words)], timeout=TIMEOUT, check=False, stderr=subprocess.PIPE,
-                          **{"stdout": subprocess.PIPE} | options)
+    done = run_captured([ANEL, *map(str, words)], **options)
     return done.returncode, done.stdout, done.stderr.decode()
 
 

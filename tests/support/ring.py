@@ -26,7 +26,7 @@ import msgpack
 import zmq
 import zmq.auth
 
-from tests.support.harness import TIMEOUT, TimedOut, sanitizer, try_until, wait_until
+from tests.support.harness import TIMEOUT, TimedOut, run_captured, sanitizer, try_until, wait_until
 from tests.support.ports import free_ports
 from tests.support.watched_process import Watched, check_exits, reap
 from tests.support.zmtp import speaks_curve
@@ -368,8 +368,7 @@ class Ring:
     def anel(self, *arguments, **options):
         """Runs `anel` against this ring, and returns the result of subprocess.run()."""
         environment = dict(os.environ, ANEL_NODES=self.addresses())
-        return subprocess.run([os.path.join(self.binaries, "anel"), *map(str, arguments)], env=environment,
-                              timeout=TIMEOUT, capture_output=True, text=True, check=False, **options)
+        return run_captured([os.path.join(self.binaries, "anel"), *map(str, arguments)], env=environment, text=True, **options)
 
     def restore(self, backup):
         """Stops the nodes, restores this backup in place of the data folder, and starts them again."""

@@ -2,11 +2,12 @@
 
 import os
 import pathlib
+import itertools
 import random
 
 from tests.support.load import Load
 from tests.support.process import SEED, TIMEOUT, wait_until
-from tests.support.reading import ReadingTest, exported, json_rows, lines, payload_of
+from tests.support.reading import ReadingTest, exported, json_rows, lines, payload_of, run
 
 BATCH = 100
 SHORT_FILES = {"ANEL_OUTPUT_BYTES": "300000", "ANEL_OUTPUT_SECONDS_MIN": "0"}
@@ -63,8 +64,10 @@ class RoundTrip(ReadingTest):
     def check_all_read_paths(self, folder, feed, messages):
         """Checks `read`, `export` and `verify`. All messages must already be in rotated files of this folder."""
         for where in folder, feed:
-            for label, end in ("--raw", b"\n"), ("-z", b"\0"):
-                self.assert_same(self.run_ok("read", where, label).split(end), (end.join(messages) + end).split(end), label)
+            self.assert_same(self.run_ok("read", where, "--raw").split(b"\n"), (b"\n".join(messages) + b"\n").split(b"\n"), "--raw")
+            whole = list(itertools.takewhile(lambda message: b"\0" not in message, messages))
+            code, printed, _ = run("read", where, "-z")
+            self.assert_same([code, *printed.split(b"\0")], [int(whole != messages), *whole, b""], "-z")
             rows = json_rows(self.run_ok("read", where, "--json"))
             self.assert_same(list(map(payload_of, rows)), messages, "--json")
             self.assert_same([row["sequence"] for row in rows], range(1, len(messages) + 1), "sequences")

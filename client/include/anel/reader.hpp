@@ -17,6 +17,8 @@ namespace anel::client {
 
 /// Starting positions for a reader.
 namespace from {
+/// Start where the reader's name is. Without a name, or with a new one, start at the oldest retained message.
+struct Committed {};
 /// Start at the oldest retained message.
 struct Oldest {};
 /// Start after the last durable message, as reported by the first node that responds.
@@ -35,14 +37,14 @@ struct Cursor {
 struct ReaderOptions {
     std::vector<std::string> feeds;  ///< "host:port" addresses of the feeds (ANEL_FEED_PORT), tried in order
     /// Where to start. Pass a Sequence to start at that message.
-    std::variant<from::Oldest, from::End, Sequence, from::Time, from::Cursor> start = from::Oldest{};
+    std::variant<from::Committed, from::Oldest, from::End, Sequence, from::Time, from::Cursor> start{};
     std::optional<std::filesystem::path> key_file{};  ///< see Options::key_file
     /// A named reader commits its cursor to the ledger, and retention keeps all messages after that cursor
-    /// (docs/guides/retention.md). If the name already exists, `start` is ignored unless it is a cursor. A message
-    /// counts as processed when you request the next one.
+    /// (docs/guides/retention.md). A start at a cursor, a sequence or from::Oldest moves the name there, also backward.
+    /// from::End and from::Time apply only to a new name. A message counts as processed when you request the next one.
     std::string name{};
-    /// Called from next(), once per outage, when no node has responded for five seconds. By default, the warning is
-    /// printed to standard error.
+    /// Called from next() or done(): once per outage, when no node has responded for five seconds, and whenever the name
+    /// moves backward. By default, the warning is printed to standard error.
     std::function<void(const std::string&)> on_warning{};
 };
 
@@ -66,7 +68,7 @@ struct ReadMessage {
 /// `removed`, `damaged`, `other_ledger`, `other_history`, `name_refused`, `needs_key`, `malformed` (docs/reference/protocol.md, section 3.3)
 /// or `forked`. The text lists the affected sequences.
 struct Unreadable : ClientError {
-    std::optional<Sequence> resume;  ///< to skip the lost messages, open a new reader at this sequence
+    std::optional<Sequence> resume;  ///< to go on after a loss, open a new reader at this sequence
 };
 
 /// Reads messages in order. This class is not thread-safe.

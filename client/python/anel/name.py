@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 import re
 from typing import Any
 
@@ -15,29 +16,36 @@ _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,39}")
 class Name(Asker):
     """First fetches the committed cursor of the name. After that, each request commits `done`."""
 
-    def __init__(self, feeds: list[Address], name: str) -> None:
-        """Raises ValueError if the name is invalid."""
+    def __init__(self, feeds: list[Address], name: str, *, follows: bool) -> None:
+        """`follows` means that the reader has its own position, to which the name moves, also backward.
+
+        Raises ValueError if the name is invalid.
+        """
         if not _NAME.fullmatch(name):
             raise ValueError(f"'{name}' is not a valid reader name; use 1 to 40 letters, digits, '.', "
                              "'_' and '-', beginning with a letter or a digit")
         super().__init__(feeds, self)
         self._dialer.links_max = 4  # these links are in addition to those for reading
+        self.follows = follows
         self.has_fetched = False
         self.committed: Cursor | None = None  # the last known committed cursor; None if the name does not exist
         self.done: Cursor | None = None  # the position after the last processed message
         self.told: Cursor | None = None  # the last value of `done` that a node confirmed
         self._name = name
         self._committing: Cursor | None = None
+        self._is_rewinding = False
 
     @property
     def has_news(self) -> bool:
-        """Whether a request is outstanding, or `done` is ahead of the committed cursor."""
+        """Whether a request is outstanding, or the committed cursor must move to `done`."""
         is_behind = bool(self.done and self.committed and self.committed.sequence < self.done.sequence)
-        return self._asked_at is not None or is_behind
+        return self._asked_at is not None or is_behind or self._must_rewind_to(self.done)
 
     def request(self) -> list[Any]:
-        self._committing = self.done
-        return [VERSION, "commit", self._name, str(self.done or ""), int(self.committed is None)]
+        self._committing, self._is_rewinding = self.done, self._must_rewind_to(self.done)
+        # A restored ledger may be older than the name.
+        may_make = self.committed is None or bool(self.done and self.done.ledger != self.committed.ledger)
+        return [VERSION, "commit", self._name, str(self.done or ""), int(may_make), *[1] * self._is_rewinding]
 
     def take(self, answer: Any) -> bool:
         match answer:
@@ -50,9 +58,30 @@ class Name(Asker):
                     self._dialer.turn_to(self._dialer.nodes[0])
                     self._dialer.set_nodes([self.address])
                 else:
-                    self.has_fetched, self.committed, self.told = True, found, self._committing
+                    self._take_committed(found)
                 return True
         raise ValueError("the response does not match the request")
 
     def refused(self, error: Unreadable) -> None:
-        raise error
+        if error.code == "other_history" and self.follows and not self.has_fetched:
+            self.has_fetched = True  # the name is past the end of the ledger, but it is about to move anyway
+        elif error.code == "malformed" and self._is_rewinding:
+            _warn(f"this node is too old to move the reader {self._name} back, so retention does not wait for it")
+            self.follows = False
+        else:
+            raise error
+
+    def _take_committed(self, found: Cursor | None) -> None:
+        before, self.committed, self.has_fetched = self.committed, found, True
+        if self._is_rewinding and before and found and found.sequence < before.sequence:
+            _warn(f"moved the reader {self._name} back from sequence {before.sequence + 1} to {found.sequence + 1}")
+        # The answer may show that the name is ahead, for example after a late commit of the previous process.
+        if self._is_rewinding or not self._must_rewind_to(self._committing):
+            self.told = self._committing
+
+    def _must_rewind_to(self, done: Cursor | None) -> bool:
+        return bool(self.follows and done and self.committed and self.committed.sequence > done.sequence)
+
+
+def _warn(text: str) -> None:
+    logging.getLogger("anel").warning("anel: %s", text)

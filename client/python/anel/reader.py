@@ -111,7 +111,7 @@ def _warn(text: str) -> None:
 class ReaderShell:
     """The base of the threaded and asyncio readers, which differ only in how they wait."""
 
-    def __init__(self, feeds: str | Iterable[str], *, start: Start = "oldest", key_file: KeyFile | None = None,
+    def __init__(self, feeds: str | Iterable[str], *, start: Start | None = None, key_file: KeyFile | None = None,
                  name: str | None = None, grep: Patterns = (), exclude: Patterns = (), client: Patterns = (),
                  exclude_client: Patterns = (), ignore_case: bool = False, whole_words: bool = False,
                  follow: bool = True) -> None:
@@ -119,22 +119,26 @@ class ReaderShell:
 
         feeds: the "host:port" of each node's ANEL_FEED_PORT, in the same syntax as a client's nodes.
         start: "oldest" for the oldest retained message, "end" for new messages only, a sequence number, a datetime
-            (by the ring's clock), or the cursor of a message to resume after that message.
+            (by the ring's clock), or the cursor of a message to resume after that message. By default, the reader
+            starts where its name is, or else at the oldest message.
         key_file: the key file that `anel key new` created, if the ring uses keys.
-        name: commits the cursor under this name, so that retention keeps all unread messages. If the name already
-            exists, `start` is ignored unless it is a cursor. A message counts as handled once you read the next one.
+        name: commits the cursor under this name, so that retention keeps all unread messages. A start at a cursor, a
+            sequence or "oldest" moves the name there, also backward. "end" and a datetime apply only to a new name. A
+            message counts as handled once you read the next one.
         grep, exclude: a literal string (str or bytes), or a list of them. A payload must contain all of `grep`, and none
             of `exclude`. `ignore_case` and `whole_words` apply to both, like -i and -w of `anel read`.
-        client, exclude_client: a pattern such as "orders/*", or a list of them. The sender's id must match one of
-            `client`, and none of `exclude_client`. In the `classic` format, reading raises Unreadable.
+        client, exclude_client: an id such as "orders", which covers those below it, a shell pattern, or a list of them.
+            The sender must match one of `client`, and none of `exclude_client`. In the `classic` format, reading raises
+            Unreadable.
         follow: if false, the reader stops where the log ended when it connected, instead of waiting for new messages.
 
         Raises ValueError if a pattern is empty, or if there are more than 32 patterns or 4,096 bytes of them.
         """
         addresses = parse_nodes(feeds)
         only = filter_fields(ignore_case, whole_words, grep=grep, exclude=exclude, client=client, exclude_client=exclude_client)
-        self._tailer = Tailer(addresses, start, only, follow=follow)
-        self._name = None if name is None else Name(addresses, name)
+        self._tailer = Tailer(addresses, "oldest" if start is None else start, only, follow=follow, is_named=name is not None)
+        is_absolute = isinstance(start, (int, str)) and start != "end"
+        self._name = None if name is None else Name(addresses, name, follows=is_absolute)
         secret = None if key_file is None else read_key(key_file)
         self._reading = _Line(self._tailer, secret)
         self._naming = _Line(self._name, secret) if self._name else self._reading
@@ -201,7 +205,7 @@ class ReaderShell:
         """Performs the next startup step: fetching the committed cursor, finding the start, or committing it."""
         if not name.has_fetched:
             wait = self._cycle(self._naming)
-            if name.committed:
+            if name.committed and not name.follows:
                 self._tailer.resume(name.committed)
             return wait
         name.done = self._tailer.position.begun

@@ -86,10 +86,11 @@ def _patterns(name: str, given: Any) -> list[bytes]:
 class Position:
     """Tracks a reader's position. It looks up the starting cursor, has a node verify it, and reads from there."""
 
-    def __init__(self, start: Start, only: list[Any] | None = None, *, follow: bool = True) -> None:
+    def __init__(self, start: Start, only: list[Any] | None = None, *, follow: bool = True, is_named: bool = False) -> None:
         """Raises ValueError or TypeError if `start` is invalid."""
         self.only = only  # from filter_fields()
         self.follow = follow
+        self._is_named = is_named
         self.stop_after = _ENDLESS if follow else None  # the last sequence to return; None until a node has reported it
         self._follows = False  # the reader has reached the end of the log once
         self._start = start
@@ -124,10 +125,6 @@ class Position:
         if self.received or not self.begun or self._cursor is None or self.stop_after is None:
             return False
         return self._cursor.sequence >= self.stop_after
-
-    @property
-    def has_cursor(self) -> bool:
-        return self._cursor is not None
 
     @property
     def given(self) -> Cursor | None:
@@ -165,6 +162,10 @@ class Position:
         """Called with a permanent error after all nodes have failed. Raises it unless the reader can recover."""
         if error.code == "removed" and self._wants_oldest and not self._removed:
             self._removed = error
+        elif error.code == "other_ledger" and self._cursor and self._cursor.ledger and error.resume == self._cursor.sequence + 1:
+            # A restore or an adoption has kept the history up to here, but the log may now end elsewhere.
+            self._cursor = self._cursor._replace(ledger="")
+            self._knows_format, self.stop_after = False, _ENDLESS if self.follow else None
         else:
             raise error
 
@@ -196,7 +197,9 @@ class Position:
             has_gap = after.sequence - self._cursor.sequence != len(sequences) or sequences != list(expected)
         if has_gap or self._cursor.ledger not in ("", after.ledger):
             raise ValueError("the response does not start at the cursor")
-        received = deque(messages if self._since is None else (one for one in messages if one.time >= self._since))
+        # A wrong clock can put later messages before the start. A name must not pass them.
+        since = None if self._is_named else self._since
+        received = deque(messages if since is None else (one for one in messages if one.time >= since))
         if self.stop_after is None:
             self._knows_format = False  # a node of another ring answered `find`, so ask again
         elif after.sequence > self.stop_after:
@@ -368,7 +371,9 @@ class Asker:
         try:
             match unpack(frame, "replace"):
                 case [1, "reject", str(code), str(text), int(resume), *_]:
-                    if code in FINAL and not self._refusal:
+                    # A feed of another ring knows nothing about our cursor.
+                    is_foreign = self._refusal and self._refusal.code == "other_ledger" and not self._refusal.resume
+                    if code in FINAL and (not self._refusal or is_foreign):
                         self._refusal = Unreadable(code, text, resume or None)
                     return text
                 case [1, "reject", str(), int(), *_]:
@@ -402,14 +407,14 @@ class Asker:
 class Tailer(Asker):
     """Fetches messages from the feeds."""
 
-    def __init__(self, feeds: list[Address], start: Start, only: list[Any] | None = None, *, follow: bool = True) -> None:
-        self.position = Position(start, only, follow=follow)
+    def __init__(self, feeds: list[Address], start: Start, only: list[Any] | None = None, *, follow: bool = True,
+                 is_named: bool = False) -> None:
+        self.position = Position(start, only, follow=follow, is_named=is_named)
         super().__init__(feeds, self.position)
 
     def resume(self, cursor: Cursor) -> None:
-        """Starts at `cursor`, unless the reader already has one. Must be called before the first request."""
-        if not self.position.has_cursor:
-            self._questions = self.position = Position(str(cursor), self.position.only, follow=self.position.follow)
+        """Starts at `cursor`. Must be called before the first request."""
+        self._questions = self.position = Position(str(cursor), self.position.only, follow=self.position.follow)
 
     def read_ahead(self, link: int, frame: bytes, now: float) -> None:
         if not self.position.only and self.position.stop_after is not None:

@@ -166,7 +166,9 @@ void Asker::send(LinkNumber link, const FeedRequest& request, Instant now) {
 void Asker::record_failure(const std::string& feed, const ReadError& error) {
     failed_.insert(feed);
     last_failure_ = fmt::format("{}: {}", feed, error.text);
-    if (!refusal_ && is_final(error.fault)) refusal_ = error;
+    // A feed of another ring knows nothing about our cursor.
+    const bool is_foreign = refusal_ && refusal_->fault == ReadFault::other_ledger && refusal_->resume == Sequence{};
+    if ((!refusal_ || is_foreign) && is_final(error.fault)) refusal_ = error;
 }
 
 void Asker::leave(LinkNumber link, Instant now) {

@@ -20,14 +20,15 @@ void add_where_option(Command& command, std::vector<std::string>& where) {
 }
 
 Result<ChosenSource> open_source(const std::vector<std::string>& arguments, const std::string& key_file) {
+    const auto retrying = [](auto source) { return std::make_unique<RetryingSource>(std::move(source)); };
     const auto where = arguments.empty() ? default_data_folder() : fmt::format("{}", fmt::join(arguments, ","));
     const std::filesystem::path path{where};
     const auto folder = path.filename() == output_name ? (path.has_parent_path() ? path.parent_path() : ".") : path;
     if (std::error_code ignored; std::filesystem::is_directory(folder, ignored)) {
         ANEL_TRY(enter_data_folder(folder));
         if (auto excerpt = ANEL_TRY(open_excerpt(folder)))
-            return ChosenSource{std::make_unique<ExcerptSource>(std::move(*excerpt)), std::nullopt};
-        return ChosenSource{std::make_unique<FolderSource>(folder), folder};
+            return ChosenSource{retrying(std::make_unique<ExcerptSource>(std::move(*excerpt))), std::nullopt};
+        return ChosenSource{retrying(std::make_unique<FolderSource>(folder)), folder};
     }
     const auto feeds = client::parse_nodes(where);
     if (!feeds) {
@@ -37,7 +38,7 @@ Result<ChosenSource> open_source(const std::vector<std::string>& arguments, cons
     const auto key = key_file.empty() ? std::nullopt : std::optional<std::filesystem::path>{key_file};
     auto source = ANEL_TRY(client::FeedSource::open(*feeds, key));
     auto* same = source.get();
-    return ChosenSource{std::move(source), std::nullopt, same};
+    return ChosenSource{retrying(std::move(source)), std::nullopt, same};
 }
 
 }  // namespace anel::command

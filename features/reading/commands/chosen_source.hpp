@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "common/cli/command.hpp"
-#include "common/reading/source.hpp"
+#include "features/reading/commands/retrying_source.hpp"
 
 namespace anel::client {
 class FeedSource;
@@ -17,9 +17,9 @@ class FeedSource;
 namespace anel::command {
 
 struct ChosenSource {
-    std::unique_ptr<MessageSource> source;
+    std::unique_ptr<RetryingSource> source;
     std::optional<std::filesystem::path> folder;  ///< unset unless reading from a data folder
-    client::FeedSource* feeds = nullptr;          ///< the same object as `source`, or null when reading from a folder
+    client::FeedSource* feeds = nullptr;          ///< what `source` wraps, or null when reading from a folder
 };
 
 /// Adds the positional arguments that name a folder or feeds.

@@ -69,7 +69,11 @@ Result<signing::Signer> open_signer(const SignFlags& flags) {
 class Signing {
 public:
     Signing(const SignFlags& flags, ChosenSource& chosen, signing::Signer& signer)
-        : flags_{flags}, chosen_{chosen}, signer_{signer}, named_{*chosen.source, flags.reader} {}
+        : flags_{flags},
+          chosen_{chosen},
+          signer_{signer},
+          named_{*chosen.source, flags.reader, Truth::reader,
+                 [](const std::string& text) { fmt::print(stderr, "anel sign: {}\n", text); }} {}
 
     int run() {
         catch_signals();

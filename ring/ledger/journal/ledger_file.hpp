@@ -33,7 +33,8 @@ struct LedgerIdentity {
     /// Returns the last message inherited from `ancestor`, or nullopt if it is not a known ancestor.
     [[nodiscard]] std::optional<Sequence> left(LedgerId ancestor) const {
         const auto found = std::ranges::find(ancestors, ancestor, &Ancestor::id);
-        return found == ancestors.end() ? std::nullopt : std::optional{found->left};
+        if (found == ancestors.end()) return std::nullopt;
+        return std::ranges::min_element(ancestors.begin(), found + 1, {}, &Ancestor::left)->left;
     }
 };
 

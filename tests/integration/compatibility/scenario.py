@@ -13,7 +13,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 
 import anel
 from tests.nats.cluster import NatsRing
-from tests.support.harness import crc32c
+from tests.support.harness import crc32c, run_captured
 from tests.support.process import ANELD, BINARIES, TIMEOUT, Ring, free_ports, wait_until
 from tests.support.readers import ANEL
 
@@ -42,8 +42,7 @@ class Workplace:
     def run(self, command, exit_code=0, **variables):
         """Runs `anel` with these words. @param exit_code  that it must have; None: any"""
         environment = {name: value for name, value in os.environ.items() if not name.startswith("ANEL_")} | variables
-        done = subprocess.run([ANEL, *command.split()], cwd=self.path, env=environment, stdin=subprocess.DEVNULL,
-                              capture_output=True, text=True, timeout=TIMEOUT, check=False)
+        done = run_captured([ANEL, *command.split()], cwd=self.path, env=environment, stdin=subprocess.DEVNULL, text=True)
         assert exit_code in (None, done.returncode), f"anel {command}: {done.returncode}: {done.stdout}{done.stderr}"
         return done
 

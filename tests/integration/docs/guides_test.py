@@ -98,10 +98,10 @@ class Guides(unittest.TestCase):
 
     def test_a_moved_folder_keeps_its_messages_keys_and_readers(self):
         self.send()
-        self.play("$ anel key new shop\n$ anel read --reader billing\n",
+        self.play("$ anel key new shop\n$ anel read --reader billing --exec cat\n",
                   *(text for heading, language, text in blocks("systemd") if (heading, language) == (MOVE, "console")),
                   "$ anel send --key shop.key_secret moved\n$ anel read --raw\nhello, ring\nmoved\n")
-        self.assertEqual(self.player.run("anel read --reader billing --raw"), ("moved\n", 0))
+        self.assertEqual(self.player.run("anel read --reader billing --raw --exec cat"), ("moved\n", 0))
 
     def test_a_daily_copy_restores_the_state_of_its_day(self):
         copy = re.search(r"(?m)^0 0 \* \* \* root (.*)", page("backup"))[1].replace("\\%", "%")

@@ -144,7 +144,7 @@ class Printed(unittest.TestCase):
 
         self.lines("A line of the format jsonl", output_bytes(self.data))
         rows = "anel read and anel watch"
-        self.lines(rows, self.run_ok("read", self.data, "--json", "--reader", "billing"))
+        self.lines(rows, self.run_ok("read", self.data, "--json", "--reader", "billing", "--exec", "cat"))
         self.lines(rows, self.run_ok("watch", self.data, "--json", "--from", "start", "--count", 3, "--show-cursor"))
         self.one(UNSTABLE, "read", self.data, "--position")
         self.one(UNSTABLE, "reader", "list", self.data)

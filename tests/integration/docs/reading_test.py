@@ -39,7 +39,7 @@ class Reading(unittest.TestCase):
     def test_each_command_of_the_page_works(self):
         self.start(ANEL_FORMAT="jsonl")
         # guides_test.py runs those that are shown with their output.
-        choices, resume, rewind_file, rewind_name, forward = blocks(PAGE, "sh")
+        choices, resume, rewind, forward = blocks(PAGE, "sh")
         self.shell("anel send 'hello, ring'; anel send --id orders/7 two three; anel send four")
         chosen = {}
         for line in choices.splitlines():
@@ -48,10 +48,8 @@ class Reading(unittest.TestCase):
         self.assertEqual([chosen[option] for option in ("--sequence", "-n", "--client")], [[2, 3], [1, 2, 3, 4], [3]])
         self.shell(f"{resume}anel send five\n{resume}")
         self.assertEqual((self.folder / "billing.txt").read_text(), "hello, ring\ntwo\nthree\nfour\nfive\n")
-        self.shell("anel read --reader billing")
-        for rewind, cursor in (rewind_file, "--cursor-file billing.cursor"), (rewind_name, "--reader billing"):
-            self.shell(rewind)
-            self.assertEqual(self.shell(f"anel read {cursor} --raw"), "two\nthree\nfour\nfive\n")
+        self.shell(f"anel read --reader billing >/dev/null\n{rewind}")
+        self.assertEqual(self.shell("anel read --reader billing --raw --exec cat"), "two\nthree\nfour\nfive\n")
         # Without a receiver's address curl fails, so nothing may be committed.
         (self.folder / "sink.sh").write_text(next(text for heading, _, text in guide_runner.blocks("forwarding") if heading == "HTTP"))
         self.assertIn("sequences 1 to 5 not delivered", self.shell(forward.replace("watch", "read --batch-ms 600000"), code=1))

@@ -37,6 +37,7 @@ add_executable(reader_driver reader_driver.cpp)
 target_link_libraries(reader_driver PRIVATE anel_client nlohmann_json::nlohmann_json)
 anel_compile(cold reader_driver)
 anel_test(reader TIER full NEEDS reader_driver)
+anel_test(consumers NEEDS reader_driver)
 
 # The Node.js module of client/node.
 anel_test(node TIER full PACKAGES node)

@@ -9,16 +9,18 @@ import re
 import shutil
 import subprocess
 import threading
+import types
 import unittest
 
 import msgpack
 import zmq
 
 import anel
+from tests.integration.interop.consumer_traces import check_trace
 from tests.support.harness import BINARIES, REPOSITORY, TIMEOUT, check_memory, skip_file, wait_until
 from tests.support.ports import free_ports
 from tests.support.reading import remove_on_purpose
-from tests.support.relay import fake_server
+from tests.support.relay import fake_server, feed_client
 from tests.support.ring import FAST_FAILOVER, Dealer, Ring, push_text, request_text
 
 PROJECT = REPOSITORY / "build" / "node" / "project"
@@ -27,7 +29,7 @@ INSTALL, SEND, READ = re.findall(r"```\w+\n(.*?)```", (REPOSITORY / "docs/guides
 SHELL = """
 import { createInterface } from "node:readline";
 import { Client, Reader } from "anel";
-let client, reader, pending, isDone;
+let client, reader, messages, pending, isDone;
 const warnings = [];
 process.on("warning", ({ message }) => warnings.push(message));
 const outcome = (promise) => promise.catch((error) => ({ ...error, text: String(error) }));
@@ -336,6 +338,79 @@ class Module(unittest.TestCase):
         self.create("Reader", ring.feeds(), start="end")
         self.assertEqual(self.js("setInterval(send, 50, 'new'), read('new')"), ["new"])
 
+    def check_trace(self, name):
+        test = self
+
+        class NodeReader:
+            """Has the interface of anel.Reader."""
+
+            def __init__(self, feeds, **options):
+                test.create("Reader", feeds, **{key: value for key, value in options.items() if value is not None})
+                test.js("messages = reader[Symbol.asyncIterator](), pending = null")
+
+            def read(self, timeout):
+                found = test.js(f"""pending ??= messages.next(), Promise.race([pending.then(({{ value }}) => value),
+                    new Promise((resolve) => setTimeout(resolve, {timeout * 1000}).unref())])
+                    .then((one) => one && (pending = null, {{ sequence: one.sequence, cursor: one.cursor }}))""")
+                if found and "code" in found:
+                    raise anel.Unreadable(found["code"], found["text"], found.get("resume"))
+                return found and types.SimpleNamespace(**found)
+
+            def done(self, timeout):
+                return test.js(f"reader.done({timeout * 1000})") is True
+
+            def close(self):
+                test.js("reader.close()")
+        check_trace(self, name, lambda: Ring(BINARIES, 1, feeds=True), [NodeReader])
+
+    def test_the_reader_follows_the_shared_traces(self):
+        for name in "names", "restores", "folders":
+            self.check_trace(name)
+        self.assertIn("moved the reader NodeReader back from sequence 6 to 1", self.js("warnings"))
+        self.assert_exits()
+
+    def test_a_name_is_committed_after_the_loop_and_an_outage_does_not_hold_up_the_program(self):
+        ring = self.ring()
+        self.js("send('one', 'two', 'three')")
+        self.create("Reader", ring.feeds(), name="worker")
+        self.assertEqual(self.js("read('two')"), ["one", "two"])
+        self.assertIs(self.js("reader.close(), reader.done()"), True)
+        self.create("Reader", ring.feeds(), name="worker")
+        self.assertEqual(self.js("read('three')"), ["three"])
+        ring.stop()
+        self.assertIs(self.js("reader.done(300)"), False)
+        self.js("client.close(0)")
+        self.assert_exits()
+
+    def test_a_removed_name_ends_the_loop(self):
+        ring = self.ring()
+        self.create("Reader", ring.feeds(), name="worker")
+        self.js("pending = outcome(read()), 0")
+        wait_until(lambda: ring.anel("reader", "remove", "worker", ring.data).returncode == 0, "the name exists")
+        self.js("send('one')")
+        self.assert_fails("pending", "name_refused")
+        self.assertIn("not a valid reader name", self.js("new Reader('a:1', { name: 'a/b' })")["text"])
+
+    def test_on_replicas_the_name_is_stored_on_the_first_feed_alone(self):
+        ring = self.ring()
+        self.js("send('one')")
+        commits = []
+
+        def replica(number, refusals):
+            ask = self.enterContext(feed_client(ring.feed(0)))
+
+            def answer(frame):
+                _, kind, *fields = msgpack.unpackb(frame)
+                if kind != "commit":
+                    return msgpack.packb([1, *ask(kind, *fields)])
+                if refusals:
+                    return msgpack.packb([1, "reject", refusals.pop(), "not now", 0])
+                commits.extend([number] if fields[1] else [])
+                return msgpack.packb([1, "committed", fields[1], 1])
+            return self.enterContext(fake_server(answer))
+        self.create("Reader", [replica(0, ["unreadable"] * 2), replica(1, [])], name="worker")
+        self.assertEqual((self.js("read('one')"), self.js("reader.done()"), set(commits)), (["one"], True, {0}))
+
     def test_the_reader_leaves_a_feed_that_lags_or_skips_messages(self):
         ring = self.ring()
         self.js("send('one')")
@@ -381,7 +456,7 @@ class Module(unittest.TestCase):
                            "new Client('a:1', 'shop')": "{ name, keyFile }", "new Client('a:1', {name: ''})": "1 to 47 bytes",
                            "new Client('a:1', {keyFile: '/dev/null'})": "anel key new", "client.send({})": "a string",
                            "client.send('', {idempotencyKey: ''})": "1 to 255", "client.send('', {key: 'k'})": "{ idempotencyKey }",
-                           "new Reader('a:1', {cursor: ':1:'})": "{ start, keyFile }", "new Reader('a:1', {start: 0})": "1 or more",
+                           "new Reader('a:1', {cursor: ':1:'})": "{ start, name, keyFile }", "new Reader('a:1', {start: 0})": "1 or more",
                            f"new Client('{ring.feed(0)}').send('')": "feed",
                            f"reader = new Reader('{ring.address(0)}'), read()": "client port"}.items():
             self.assertIn(text, self.js(code)["text"])

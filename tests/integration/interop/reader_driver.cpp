@@ -1,6 +1,6 @@
 // Lets reader_test.py drive the C++ library's reader. Each input line is a timeout in milliseconds for next(), whose
 // result is printed as a line of JSON. A negative timeout calls done() instead.
-// Usage: reader_driver FEEDS oldest|end|sequence|time|cursor VALUE [KEY_FILE [NAME]]
+// Usage: reader_driver FEEDS committed|oldest|end|sequence|time|cursor VALUE [KEY_FILE [NAME]]
 #include <iostream>
 #include <nlohmann/json.hpp>
 
@@ -47,6 +47,7 @@ int main(int argc, char** argv) {
     if (argc < 4) return 2;
     ReaderOptions options{.feeds = parse_nodes(argv[1]).value()};
     const std::string_view start = argv[2];
+    if (start == "oldest") options.start = from::Oldest{};
     if (start == "end") options.start = from::End{};
     if (start == "sequence") options.start = anel::Sequence{std::stoull(argv[3])};
     if (start == "time") options.start = from::Time{std::stoll(argv[3])};

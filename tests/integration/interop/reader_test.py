@@ -289,7 +289,7 @@ class Errors(WithARing):
         self.push(b"b")
         a, b = self.expect(self.readers(), b"a", b"b")
         foreign = a.cursor[:-16] + b.cursor[-16:]
-        self.expect_error(self.readers(start=foreign), "other_history", "was restored", None)
+        self.expect_error(self.readers(start=foreign), "other_history", "was restored", 1)
 
 
 class InPython(WithARing):

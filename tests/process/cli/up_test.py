@@ -180,7 +180,7 @@ class Up(unittest.TestCase):
         self.start_with_messages()
         self.stop()
         self.data.rename(self.top / "model")
-        for command, why in (("anel key new alice data", "it has keys"), ("anel read data --reader billing", "it has named readers"),
+        for command, why in (("anel key new alice data", "it has keys"), ("anel read data --reader billing --count 0", "it has named readers"),
                              ("anel backup data copy --update", "it has a recorded backup")):
             self.shell(f"cp -r model data && anel repair --auto data && {command} && sed -i '' data/output.txt")
             self.shell(self.check_refusal(why))

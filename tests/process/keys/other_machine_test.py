@@ -56,7 +56,7 @@ class OtherMachine(unittest.TestCase):
                       ["send", *nodes, "--id", "a", "--resume", "--file", __file__, "--state", f"{ring.folder}/state"],
                       ["send", *nodes, "--id", "b", "--follow", __file__, "--state", f"{ring.folder}/other_state"],
                       ["status", *nodes], ["doctor", *nodes, ring.folder], ["read", *ring.feeds()], ["read", "-c", ring.feed(0)],
-                      ["watch", ring.feed(1), "--reader", "afar"]):
+                      ["watch", ring.feed(1), "--reader", "afar", "--exec", "cat"]):
             self.check_refused(ANEL, *words)
         for program in PROGRAMS:
             self.check_refused(sys.executable, "-c", program, ring.addresses().split(",")[0], ring.feed(0))

@@ -41,7 +41,7 @@ class Export(ReadingTest):
         run("prune", ring.data, "--retention-bytes", "64k")
         self.assertFalse(ring.file(2).exists())
         ring.file(1).write_bytes(text)
-        self.assertNotIn(b"000001", self.run_ok("export", ring.data, ring.rows))
+        self.assert_fails(run("export", ring.data, ring.rows), 1, "nothing was exported")
 
     def test_export_follows_new_files_until_sigterm(self):
         ring = self.filled(1)

@@ -37,16 +37,15 @@ class NamedReaders(ReadingTest):
         self.assertEqual(run("watch", ring.data, *billing, "--count", 3),
                          (0, lines(numbered(1, 3)), "anel watch: created reader billing, starting at sequence 1\n"))
         self.assertEqual(run("read", ring.feed(0), *billing, "-n", 1, "--count", 2), (0, lines(numbered(4, 5)), ""))
-        self.assertEqual(self.run_ok("read", ring.data, *billing, "--cursor", ":1:", "--count", 1), b"message 2\n")
         self.assertRegex(self.run_ok("reader", "list", ring.data).decode(), r"\nbilling +5 +3 +-\n")
         for where in ring.sources():
-            watch = self.start("watch", where, *billing)
+            watch = self.start("watch", where, *billing, stdout=subprocess.DEVNULL)
             ring.write([b"one more"])
             end = ring.status(0)["sequence"]
             wait_until(lambda: self.places(ring.data) == {"billing": end}, "the running reader commits its cursor")
             watch.send_signal(signal.SIGINT)
             self.assertEqual(watch.wait(TIMEOUT), 0)
-        watch = self.start("watch", ring.feed(0), *billing)
+        watch = self.start("watch", ring.feed(0), *billing, "--exec", "cat")
         ring.write([b"the last"])
         self.assertEqual(watch.stdout.readline(), b"the last\n")
         self.run_ok("reader", "remove", "billing", ring.data)
@@ -226,8 +225,8 @@ class WithKeys(ReadingTest):
         self.assert_fails(refused := self.read_as("alice"), 1, "the reader billing was created without a key")
         self.follow_hint(r"reader remove \w+", refused[2])
         start = re.search(r"--sequence \S+", refused[2])[0].split()
-        for message in b"message 3\n", b"message 4\n":
-            self.assertEqual(self.read_as("alice", *start)[:2], (0, message))
+        for once, message in (start, b"message 3\n"), ([], b"message 4\n"):
+            self.assertEqual(self.read_as("alice", *once)[:2], (0, message))
 
     def test_removing_the_last_key_of_a_reader_warns_about_blocked_retention(self):
         self.manage("key new alice")

@@ -6,6 +6,7 @@ import json
 import os
 import pathlib
 import signal
+import subprocess
 import tempfile
 
 from tests.support.load import read_output
@@ -174,18 +175,20 @@ class Scripts(ReadingTest):
         self.assert_reads(self.ring, ["--client", "orders/*"], [b"orders/1"] * 2 + [b"orders/2"] * 2)
         self.assert_reads(self.ring, ["--client", "orders/*", "-n", 3], [b"orders/1"] + [b"orders/2"] * 2)
         self.assert_reads(self.ring, ["--client", "mail", "--count", 3], [b"mail"] * 3)
-        self.assert_reads(self.ring, ["--client", "orders"], [])
+        self.assert_reads(self.ring, ["--client", "order"], [])
 
     def test_anel_watch_starts_at_the_end_and_follows_new_files(self):
         for where in self.ring.sources():
             self.cursor.unlink(missing_ok=True)
             self.ring.write([b"before"])
-            watch = self.start("watch", where, "--raw", "--cursor-file", self.cursor)
+            watch = self.start("watch", where, "--raw", "--cursor-file", self.cursor, "--from", "end", "--exec", "cat")
             wait_until(self.cursor.exists, "it has begun")
             for message in b"one", b"two":
                 self.ring.write([message])
                 self.assertEqual(watch.stdout.readline(), message + b"\n")
                 self.ring.rotate()
+            end = self.run_ok("read", where, "--position").split()[2].decode()
+            wait_until(lambda: self.cursor.read_text().strip() == end, "the command has ended")
             watch.send_signal(signal.SIGINT)
             self.assertEqual((*watch.communicate(timeout=TIMEOUT), watch.returncode), (b"", b"", 0))
             self.ring.write([b"meanwhile"])
@@ -251,8 +254,8 @@ class Scripts(ReadingTest):
         link = pathlib.Path(self.ring.folder, "link")
         link.symlink_to("cursor")
         self.ring.write([b"once"])
-        watch = self.start("watch", self.ring.data, "--raw", "--from", "start", "--cursor-file", link)
-        self.assertEqual(watch.stdout.readline(), b"once\n")
+        watch = self.start("watch", self.ring.data, "--raw", "--from", "start", "--cursor-file", link, stdout=subprocess.DEVNULL)
+        wait_until(lambda: self.cursor.exists() and ":1:" in self.cursor.read_text(), "it has printed the message")
         words = ["read", self.ring.data, "--cursor-file", self.cursor]
         self.assert_fails(run(*words), 2, "another reader is using it")
         watch.terminate()
@@ -261,11 +264,10 @@ class Scripts(ReadingTest):
 
     def test_a_signal_stops_anel_watch_even_if_its_pipe_is_full(self):
         self.write_more_than_a_pipe_holds()
-        watch = self.start("watch", self.ring.data, "--from", "start", "--cursor-file", self.cursor, bufsize=0)
+        watch = self.start("watch", self.ring.data, "--from", "start", bufsize=0)
         watch.stdout.read(1)
         watch.terminate()
         self.assertEqual(watch.wait(TIMEOUT), 1)
-        self.assertTrue(self.run_ok("read", self.ring.data, "--cursor-file", self.cursor) == read_output(self.ring))
 
     def test_a_reader_stopped_early_by_a_signal_reports_an_error(self):
         self.write_more_than_a_pipe_holds()

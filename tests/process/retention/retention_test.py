@@ -102,7 +102,7 @@ class Retention(ReadingTest):
 
     def test_a_named_reader_on_a_read_only_folder_is_told_to_use_a_feed(self):
         ring = self.filled(0)
-        done = subprocess.run(["unshare", "--mount", "sh", "-c", 'mount -o bind,ro "$1" "$1" && "$0" read "$1" --reader a',
+        done = subprocess.run(["unshare", "--mount", "sh", "-c", 'mount -o bind,ro "$1" "$1" && "$0" read "$1" --reader a --count 0',
                                ANEL, ring.data], capture_output=True, timeout=TIMEOUT, check=False)
         self.assert_fails((done.returncode, done.stdout, done.stderr.decode()), 1, "read-only.*ANEL_FEED_PORT")
 

@@ -58,7 +58,7 @@ class Crashes(ReadingTest):
             end(gateway.process, signal.SIGSEGV)
 
     def test_a_forwarder_that_crashes_is_noticed(self):
-        with self.failing_ring("--exec cat was killed by signal 6") as ring, self.start("watch", ring.data, "--exec", "cat") as watch:
+        with self.failing_ring("--exec cat was killed by signal 6") as ring, self.start("watch", ring.data, "-n", 0, "--exec", "cat") as watch:
             end(watch, signal.SIGABRT)
 
     def test_a_crash_of_an_otherwise_unchecked_process_fails_the_test_program(self):

@@ -117,7 +117,7 @@ class SlowSyncsAtAFeed(ReadingTest):
 
     def test_a_slow_cursor_commit_does_not_delay_other_readers(self):
         self.disk.syncs_take(FOREVER)
-        named = self.start("read", self.ring.feed(0), "--raw", "--reader", "billing")
+        named = self.start("read", self.ring.feed(0), "--raw", "--reader", "billing", "--exec", "cat").may_exit(0)
         self.keep_reading(7)  # two of the reader's timeouts
         self.assertIsNone(named.poll())
         self.disk.syncs_take(0)

@@ -373,9 +373,9 @@ BOOST_AUTO_TEST_CASE(a_cursor_is_rejected_if_its_round_was_rolled_back) {
     const auto late = read_from(source).cursor;
     for (const auto* part : {".anel/journal", ".anel/checkpoint"}) fs::remove_all(folder.path() / part);
     copy_over(snapshot.path(), folder.path());
-    check_error(read_from(source, {.start = late}), ReadFault::other_history, "a backup or a snapshot", 0);
+    check_error(read_from(source, {.start = late}), ReadFault::other_history, "a backup or a snapshot", 1);
     write(4, "anew");
-    check_error(read_from(source, {.start = late}), ReadFault::other_history, "a backup or a snapshot", 0);
+    check_error(read_from(source, {.start = late}), ReadFault::other_history, "a backup or a snapshot", 1);
     BOOST_TEST(read_from(source, {.start = early}).sequences == from_to(4, 7));
 }
 

@@ -35,8 +35,9 @@ Command export_command(const Run<ExportFlags>& run) {
         "prove\n"
         "accept without the ledger. It contains no keys. This requires the jsonl format.\n"
         "Exit codes: 0 success, 1 messages were deleted or damaged, TARGET contains rows from a different\n"
-        "history, the export was interrupted (without --follow), or part of the period is not rotated or signed yet,\n"
-        "2 usage error or no ledger.\n\n"
+        "history, the export was interrupted (without --follow), all messages are in an output.txt that never "
+        "rotates,\n"
+        "or part of the period is not rotated or signed yet, 2 usage error or no ledger.\n\n"
         "Examples:\n"
         "  anel export shared_data /srv/rows --format csv --follow\n"
         "  anel export shared_data second-quarter --heads heads --since 2026-04-01 --until 2026-07-01";

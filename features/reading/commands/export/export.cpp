@@ -23,6 +23,7 @@
 #include "features/reading/commands/export/export_folder.hpp"
 #include "features/reading/folder_reader.hpp"
 #include "features/retention/change_gate.hpp"
+#include "ring/ledger/output_settings.hpp"
 
 namespace anel::command {
 namespace {
@@ -44,6 +45,19 @@ public:
         auto done = export_missing();
         if (!done) gate_.reopen();
         return done;
+    }
+
+    /// Fails if the log has messages, but the target has none and no rotation will ever bring any.
+    [[nodiscard]] ReadResult<void> check_not_futile() const {
+        const Sequence first = manifest_.back().base_sequence.next();
+        if (first > bounds_.end || bounds_.oldest < first || checked_ > 0) return {};
+        const auto rotation = ANEL_TRY(read_settings(reader_.folders())).rotation_in_force();
+        if (rotation.bytes != 0 || rotation.seconds != 0) return {};
+        return read_failure(
+            ReadFault::unreadable,
+            fmt::format("nothing was exported, because this log never rotates by itself, and output.txt "
+                        "has all its messages. Run anel rotate {} first, or use anel read --json",
+                        shell_word(flags_.folder)));
     }
 
     void print_remaining() const {
@@ -96,12 +110,13 @@ private:
         return {};
     }
 
-    /// With --reader, commits the cursor after the newest exported file, so retention keeps all later files.
+    /// With --reader, commits the cursor after the newest exported file, so retention keeps all later files. The target
+    /// is the truth, so a new target moves the name back.
     ReadResult<void> commit_cursor() {
         if (flags_.reader.empty()) return {};
         const Sequence last = manifest_.file(std::min(checked_ + 1, manifest_.back().number)).base_sequence;
         const bool may_make = !std::exchange(has_name_, true);
-        ANEL_TRY(reader_.commit_cursor({flags_.reader, Cursor{bounds_.ledger, last}, may_make}));
+        ANEL_TRY(reader_.commit_cursor({flags_.reader, Cursor{bounds_.ledger, last}, may_make, true}));
         return {};
     }
 
@@ -196,7 +211,7 @@ private:
     }
 
     [[nodiscard]] tl::unexpected<ReadError> with_resume_hint(ReadError error, std::uint64_t file) const {
-        if (error.resume.value != 0) {
+        if (error.fault == ReadFault::removed || error.fault == ReadFault::damaged) {
             error.text += fmt::format(". To continue without {}, create an empty file {}", rotated_name(file),
                                       target_.path_of(file).string());
         }
@@ -232,12 +247,19 @@ int export_rows(const ExportFlags& flags) {
     restrict_umask_to(flags.folder);
     const auto target = ExportFolder::open(flags.target, flags.row_format());
     if (!target) return fail("export", target.error());
+    bool has_warned = false;
     for (Exporter exporter{flags, *target};; arrivals.wait(check_interval)) {
-        const auto done = exporter.export_rotated();
+        auto done = exporter.export_rotated();
+        const bool is_last = !flags.follow || signalled();
+        if (const auto useful = done ? exporter.check_not_futile() : ReadResult<void>{}; !useful) {
+            // With --follow, somebody may still rotate by hand.
+            if (is_last) done = useful;
+            else if (!std::exchange(has_warned, true)) fail("export", useful.error().text, exit_incomplete);
+        }
         const auto fault = done ? std::nullopt : std::optional{done.error().fault};
         // With --follow, keep waiting if the ring has not started yet.
         if (flags.follow && (done || fault == ReadFault::no_ledger || fault == ReadFault::shutting_down)) {
-            if (signalled()) return exit_success;
+            if (is_last) return exit_success;
             continue;
         }
         if (!done)

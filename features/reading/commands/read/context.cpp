@@ -1,7 +1,6 @@
 #include "features/reading/commands/read/context.hpp"
 
 #include "common/base/try.hpp"
-#include "common/cli/console.hpp"
 
 namespace anel::command {
 
@@ -22,10 +21,11 @@ ReadResult<void> MatchContext::print_after(Sequence last, const Print& print) {
 
 ReadResult<void> MatchContext::print_up_to(Sequence last, const Print& print) {
     constexpr std::size_t batch_bytes = 16 * 1024;
-    while (printed_.sequence < last && ANEL_TRY(print({}))) {
+    while (printed_.sequence < last) {
+        ANEL_TRY(print({}, {}));
         auto read = source_->read(printed_, batch_bytes, std::chrono::milliseconds{200});
-        if (!read && read.error().fault == ReadFault::unreachable && waits_) {
-            sleep_for(std::chrono::milliseconds{50});
+        if (!read && read.error().is_inherited(printed_)) {
+            printed_.ledger = {};
             continue;
         }
         // Skip context that retention has deleted. Gaps within the search range are reported by the search itself.
@@ -37,8 +37,8 @@ ReadResult<void> MatchContext::print_up_to(Sequence last, const Print& print) {
         for (const auto& whole : batch.rounds) {
             const auto round = whole.front(last.value - printed_.sequence.value);
             if (round.count == 0) break;
-            ANEL_TRY(print(round));
-            printed_ = {printed_.ledger, round.last(), round.hash};
+            ANEL_TRY(print(round, batch.next.ledger));
+            printed_ = {batch.next.ledger, round.last(), round.hash};
         }
     }
     return {};

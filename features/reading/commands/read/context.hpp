@@ -12,13 +12,12 @@ namespace anel::command {
 /// All functions can fail like MessageSource::read(), or with an error of `print`.
 class MatchContext {
 public:
-    /// Prints consecutive messages, and returns false to stop. It is also called with an empty round before each read,
-    /// so that the caller can cancel a long wait.
-    using Print = std::function<ReadResult<bool>(const RoundText&)>;
+    /// Prints consecutive messages. It is also called with an empty round before each read, so that it can end a long
+    /// wait with an error.
+    using Print = std::function<ReadResult<void>(const RoundText&, LedgerId)>;
 
-    /// @param waits  whether to wait for unreachable feeds
-    MatchContext(std::unique_ptr<MessageSource> source, std::uint64_t before, std::uint64_t after, bool waits)
-        : source_{std::move(source)}, before_{before}, after_{after}, waits_{waits} {}
+    MatchContext(std::unique_ptr<MessageSource> source, std::uint64_t before, std::uint64_t after)
+        : source_{std::move(source)}, before_{before}, after_{after} {}
 
     /// Prints the context between the previous match and this one. The caller prints the match itself.
     [[nodiscard]] ReadResult<void> print_before(const Cursor& match, const Print& print);
@@ -31,7 +30,6 @@ private:
     std::unique_ptr<MessageSource> source_;
     std::uint64_t before_;
     std::uint64_t after_;
-    bool waits_;
     Cursor printed_;        ///< the position after the last printed message
     Sequence context_end_;  ///< the end of the previous match's context
 };

@@ -1,9 +1,11 @@
 // Speeds up a filtered read by skipping messages that do not match. Batches can have gaps, and an empty batch advances
 // the cursor past skipped messages.
 //
-// In a folder, whatever the searcher cannot search is read from the underlying source, so the caller must still filter.
+// In a folder, whatever the searcher cannot search is read from the underlying source, so the caller must still ask
+// passes().
 #pragma once
 
+#include <algorithm>
 #include <map>
 
 #include "features/reading/commands/read/searcher.hpp"
@@ -18,17 +20,20 @@ public:
 
     /// @param source  must outlive this object
     /// @param searcher  null to forward all reads to the source
-    FilteredSource(MessageSource& source, std::unique_ptr<Searcher> searcher)
-        : source_{source}, searcher_{std::move(searcher)} {}
+    FilteredSource(MessageSource& source, FilterOptions filter, std::unique_ptr<Searcher> searcher)
+        : source_{source}, filter_{std::move(filter)}, searcher_{std::move(searcher)} {}
 
-    /// Enables the fast search for messages up to sequence `last`, which must be durable.
+    /// Enables the fast search for messages up to sequence `last`, as far as they are within the bounds.
     /// The newest matches of previews are kept, so that the final pass need not search again.
-    void search_up_to(Sequence last, Pass pass) {
-        last_ = last;
+    void search_up_to(Sequence last, const Bounds& bounds, Pass pass) {
+        last_ = std::min({last, bounds.last, bounds.end});
         pass_ = pass;
     }
     /// Whether batches contain only matches, apart from rounds that cannot be parsed.
     [[nodiscard]] bool is_exact() const { return searcher_ && searcher_->is_remote(); }
+    [[nodiscard]] const MessageFilter& filter() const { return filter_; }
+    /// @param message  from a batch of this source
+    [[nodiscard]] bool passes(const ParsedMessage& message) { return is_exact() || filter_.passes(message); }
 
     [[nodiscard]] ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
                                                             std::chrono::milliseconds wait) override;
@@ -48,6 +53,7 @@ private:
     void drop_steps(Sequence reached);
 
     MessageSource& source_;
+    MessageFilter filter_;
     std::unique_ptr<Searcher> searcher_;
     Sequence last_;
     Pass pass_ = Pass::final;

@@ -1,125 +1,85 @@
 #include "features/reading/commands/read/forwarder.hpp"
 
-#include <fmt/format.h>
-#include <spawn.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <csignal>
-#include <cstdlib>
-#include <thread>
 
-#include "common/cli/console.hpp"
-#include "common/files/files.hpp"
-#include "common/files/privilege.hpp"
 #include "common/os/clock.hpp"
-#include "common/reading/source.hpp"
-#include "features/reading/commands/rows.hpp"
+#include "features/reading/commands/read/shell_command.hpp"
+#include "features/reading/commands/read/stopping.hpp"
 
 namespace anel::command {
 namespace {
 
-/// Creates the command's standard input. It is an in-memory file rather than a pipe, so that the command never sees a
-/// truncated batch if we are killed.
-Result<Descriptor> input_with(std::string_view rows) {
-    Descriptor input{::memfd_create("anel-batch", MFD_CLOEXEC)};
-    if (!input.valid()) return io_failure("store the batch", errno);
-    ANEL_TRY(write_all(input.get(), {as_bytes(rows)}, 0, "batch.write", "the batch"));
-    return input;
-}
+using std::chrono::milliseconds;
 
-Result<pid_t> start_shell(std::string command, int input) {
-    std::string shell = "/bin/sh";
-    std::string option = "-c";
-    const std::array<char*, 4> arguments{shell.data(), option.data(), command.data(), nullptr};
-    posix_spawn_file_actions_t actions;
-    ::posix_spawn_file_actions_init(&actions);
-    // Run the command in a new session, without a terminal. If it only had its own process group, it would be suspended
-    // forever as soon as it prompted for a password.
-    posix_spawnattr_t attributes;
-    ::posix_spawnattr_init(&attributes);
-    ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
-    pid_t child = 0;
-    int error = ::posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
-    if (error == 0) error = ::posix_spawn(&child, shell.c_str(), &actions, &attributes, arguments.data(), environ);
-    ::posix_spawnattr_destroy(&attributes);
-    ::posix_spawn_file_actions_destroy(&actions);
-    if (error != 0) return io_failure("start " + shell, error);
-    return child;
-}
-
-/// Reaps all children that have exited, including orphans of earlier commands.
-/// @return the status of `shell`, if it has exited
-std::optional<int> reap_children(pid_t shell) {
-    std::optional<int> found;
-    int status = 0;
-    for (pid_t child = 0; (child = ::waitpid(-1, &status, WNOHANG)) > 0;) {
-        if (child == shell) found = status;
-    }
-    return found;
-}
-
-/// Waits for the shell to exit. We poll because a blocking waitpid() could miss a stop signal that is delivered to
-/// another thread or arrives just before the call.
-/// @return nullopt if a stop was requested first
-std::optional<int> wait_for_shell(pid_t shell) {
-    using namespace std::chrono_literals;
-    for (std::chrono::microseconds pause = 50us; !signalled(); pause = std::min(pause * 17 / 16, 20'000us)) {
-        if (const auto status = reap_children(shell)) return status;
-        std::this_thread::sleep_for(pause);
-    }
-    return std::nullopt;
-}
-
-/// Returns once every process in the group has exited.
-void terminate_group(pid_t group) {
-    using namespace std::chrono_literals;
-    for (const int number : {SIGTERM, SIGCONT}) ::kill(-group, number);
-    const auto kill_at = steady_now() + 8s;  // finish before `docker stop` sends SIGKILL
-    while (::kill(-group, steady_now() < kill_at ? 0 : SIGKILL) == 0 || errno != ESRCH) {
-        std::this_thread::sleep_for(5ms);
-        reap_children(group);
-    }
-}
+/// The delay before `anel watch` runs a failed command again.
+constexpr milliseconds backoff_min{100};
+constexpr milliseconds backoff_max{30'000};
 
 }  // namespace
 
-bool Forwarder::add(std::string_view row, const Cursor& after, Instant now) {
-    if (std::ranges::count(options_.skipped, Cursor{{}, after.sequence, after.hash}) > 0) return false;
-    if (batches_.empty() || !has_capacity(batches_.back(), row.size())) batches_.push_back({now});
-    batches_.back().text.append(row);
-    batches_.back().rows.push_back({after, row.size()});
-    return true;
+ReadResult<void> Forwarder::add(const Match& match) {
+    const Cursor after = match.cursor();
+    if (std::ranges::count(options_.skipped, Cursor{{}, after.sequence, after.hash}) > 0) {
+        warn_(fmt::format("skipping sequence {} because of --skip", after.sequence.value));
+        return {};
+    }
+    row_.clear();
+    ANEL_TRY(format_.append(row_, match));
+    if (batches_.empty() || !has_capacity(batches_.back(), row_.size())) batches_.push_back({steady_now()});
+    batches_.back().text.append(row_);
+    batches_.back().rows.push_back({after, row_.size()});
+    return {};
 }
 
-std::chrono::milliseconds Forwarder::time_left(Instant now) const {
-    using std::chrono::milliseconds;
+milliseconds Forwarder::patience() const {
+    if (batches_.empty()) return milliseconds::max();
     const auto& batch = batches_.front();
     if (batches_.size() > 1 || !has_capacity(batch, 1)) return {};
-    return std::max(milliseconds{0},
-                    std::chrono::ceil<milliseconds>(batch.begun + milliseconds{options_.delay_ms} - now));
+    const auto left = batch.begun + milliseconds{options_.delay_ms} - steady_now();
+    return std::max(milliseconds{0}, std::chrono::ceil<milliseconds>(left));
 }
 
-Result<Cursor> Forwarder::deliver() {
-    auto& batch = batches_.front();
-    const auto status = run_command(batch);
-    const Cursor end = batch.rows.back().after;
-    if (status == 0) {
+ReadResult<void> Forwarder::flush(const Cursor& examined, Flush what) {
+    while (!batches_.empty()) {
+        if (what == Flush::what_is_due && patience() > milliseconds{0}) return {};
+        if (must_stop()) return stopped();
+        ANEL_TRY(deliver());
+        const Cursor delivered = batches_.front().rows.back().after;
         batches_.pop_front();
-        return end;
+        // The next command may be slow, or keep failing for hours.
+        ANEL_TRY(position_.save_now(delivered));
     }
+    return position_.advance(examined);
+}
+
+ReadResult<void> Forwarder::deliver() {
+    for (auto backoff = backoff_min;;) {
+        const auto why = run_command();
+        if (why.empty()) return {};
+        if (must_stop()) return read_failure(ReadFault::unreadable, why);
+        if (!options_.retries) return read_failure(ReadFault::unreadable, why + ". " + advice());
+        if (narrow()) {
+            warn_(why + "; retrying the batch in two halves");
+            sleep_for(backoff_min);
+        } else {
+            const bool is_isolated = batches_.front().failures >= failures_to_narrow;
+            warn_(fmt::format("{}; retrying in {} ms{}", why, backoff.count(), is_isolated ? ". " + advice() : ""));
+            sleep_for(std::exchange(backoff, std::min(2 * backoff, backoff_max)));
+        }
+        if (must_stop()) return read_failure(ReadFault::unreadable, why);
+    }
+}
+
+std::string Forwarder::run_command() {
+    auto& batch = batches_.front();
+    const Sequence first = batch.rows.front().after.sequence;
+    const Sequence last = batch.rows.back().after.sequence;
+    const auto variables = fmt::format("export ANEL_BATCH_FIRST={} ANEL_BATCH_LAST={} ANEL_BATCH_COUNT={}; ",
+                                       first.value, last.value, batch.rows.size());
+    const auto done = run_shell_command(variables + options_.command, batch.text);
+    if (done) return {};
     ++batch.failures;
-    std::string why;
-    if (!status) why = status.error().message();
-    else if (WIFEXITED(*status)) why = fmt::format("the command exited with status {}", WEXITSTATUS(*status));
-    else why = fmt::format("the command was killed by signal {}", WTERMSIG(*status));
-    return failure(
-        ErrorCode::io_failed,
-        fmt::format("{} not delivered: {}", sequences_text(batch.rows.front().after.sequence, end.sequence), why));
+    return fmt::format("{} not delivered: {}", sequences_text(first, last), done.error().message());
 }
 
 bool Forwarder::narrow() {
@@ -140,26 +100,6 @@ std::string Forwarder::advice() const {
         return "To retry automatically and isolate any message that keeps failing, use anel watch --until-end";
     return "If the receiver is up and refuses only this message, add --skip " +
            message_key(rows.front().after.sequence, rows.front().after.hash);
-}
-
-Result<int> Forwarder::run_command(const Batch& batch) const {
-    const AsCaller caller;
-    std::signal(SIGCHLD, SIG_DFL);  // an inherited SIG_IGN would discard the exit status
-    // Adopt the command's orphaned children so that we can reap them. A container's init process may not do so, and
-    // terminate_group() would then wait for the zombies forever.
-    ::prctl(PR_SET_CHILD_SUBREAPER, 1);
-    const auto input = ANEL_TRY(input_with(batch.text));
-    const auto variables =
-        fmt::format("export ANEL_BATCH_FIRST={} ANEL_BATCH_LAST={} ANEL_BATCH_COUNT={}; ",
-                    batch.rows.front().after.sequence.value, batch.rows.back().after.sequence.value, batch.rows.size());
-    const pid_t child = ANEL_TRY(start_shell(variables + options_.command, input.get()));
-    const auto status = wait_for_shell(child);
-    // Do not trust the exit status after a signal. For example, kcat 1.7.1 exits with 0 on SIGTERM even if it has
-    // unsent messages.
-    const bool is_stopped = signalled();
-    if (is_stopped || status != 0) terminate_group(child);
-    if (is_stopped || !status) return failure(ErrorCode::io_failed, "the command was stopped");
-    return *status;
 }
 
 }  // namespace anel::command

@@ -2,6 +2,7 @@
 #include "features/reading/commands/read/options.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -16,12 +17,14 @@
 #include "features/command_support/this_machine.hpp"
 #include "features/reading/commands/chosen_source.hpp"
 #include "features/reading/commands/commands.hpp"
+#include "features/reading/commands/read/standard_output.hpp"
 #include "features/reading/commands/time_text.hpp"
 
 namespace anel::command {
 namespace {
 
 struct ReadFlags {
+    std::vector<std::string> typed;
     std::vector<std::string> where;
     std::optional<std::string> sequence;
     std::optional<std::string> since;
@@ -69,10 +72,17 @@ Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {
     selection.search = {ANEL_TRY(choose_time("--since", flags.since)), ANEL_TRY(choose_time("--until", flags.until)),
                         flags.offset.value_or(0)};
     if (selection.search.is_late(selection.search.since)) return misuse("--since is later than --until");
-    // Named readers default to the oldest message, so that losing a cursor repeats messages instead of skipping them.
-    const bool names_start = flags.since || flags.offset || options.last_messages || flags.reader;
-    if (flags.from == "end" || (flags.from.empty() && selection.follow && !names_start))
-        selection.start = Selection::End{};
+    const bool is_relative = flags.since || flags.offset || options.last_messages || flags.from == "end";
+    const bool is_absolute = flags.from == "start" || flags.sequence;
+    // A saved position begins at the oldest message, so that losing it repeats messages instead of skipping them.
+    const bool has_start = is_relative || is_absolute || flags.cursor || flags.cursor_file || flags.reader;
+    if (selection.follow && !has_start && flags.exec) {
+        return misuse(
+            "--exec needs --reader NAME or --cursor-file FILE, or each restart would skip messages. To forward only "
+            "new "
+            "ones anyway, add --from end");
+    }
+    if (flags.from == "end" || (selection.follow && !has_start)) selection.start = Selection::End{};
     if (flags.offset == 0U) selection.start = Sequence{1};
     if (flags.sequence) ANEL_TRY(choose_sequences(*flags.sequence, selection));
     auto cursor = flags.cursor ? parse_cursor(*flags.cursor) : std::nullopt;
@@ -83,6 +93,7 @@ Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {
         return misuse("--reader '{}': {}", *flags.reader, good.error().message());
     options.reader = flags.reader.value_or("");
     if (cursor || options.cursor_file) selection.resume(cursor);
+    if (cursor || (is_absolute && !is_relative)) options.truth = Truth::reader;
     if (flags.until_end) selection.follow = false;
     return {};
 }
@@ -127,6 +138,22 @@ Result<void> choose_output(const ReadFlags& flags, ReadOptions& options) {
     return {};
 }
 
+/// A pipe does not tell whether the next program has handled what it was given, so no position may be saved then.
+Result<void> check_not_piped(const ReadFlags& flags, const ReadOptions& options) {
+    const bool prints_messages = !options.forwards() && !options.only_counts && !options.position &&
+                                 options.messages_max != 0U && options.rounds_max != 0U;
+    if (!options.saves_position() || !prints_messages || !output_is_pipe()) return {};
+    std::vector<std::string> words;
+    std::ranges::transform(flags.typed, std::back_inserter(words), shell_word);
+    constexpr auto cause =
+        "cannot save a position while printing into a pipe or a socket, because messages would be lost if the next "
+        "program failed";
+    if (flags.before || flags.after || flags.around > 0)
+        return misuse("{}. Print to a file: anel {} >> messages.txt", cause, fmt::join(words, " "));
+    words.insert(std::ranges::find(words, "--"), "--exec cat");
+    return misuse("{}. Put that program in place of cat: anel {}", cause, fmt::join(words, " "));
+}
+
 /// Whether the default folder is only a guess and has no ledger, while one of the demo's first feed ports is in use.
 bool has_only_demo_feeds() {
     return !has_default_ring() &&
@@ -150,9 +177,10 @@ Result<void> choose_source(const ReadFlags& flags, ReadOptions& options) {
     options.folder = std::move(chosen.folder);
     const auto before = flags.before.value_or(flags.around);
     const auto after = flags.after.value_or(flags.around);
-    if (before > 0 || after > 0)
-        options.context.emplace(ANEL_TRY(open_source(where, flags.key_file)).source, before, after,
-                                options.selection.follow);
+    if (before == 0 && after == 0) return {};
+    auto source = ANEL_TRY(open_source(where, flags.key_file)).source;
+    if (options.selection.follow) source->await_outages([](const std::string&) {});
+    options.context.emplace(std::move(source), before, after);
     return {};
 }
 
@@ -162,6 +190,7 @@ int run(ReadFlags& flags) {
     const auto chosen = choose_output(flags, options)
                             .and_then([&] { return check_filter(options.filter); })
                             .and_then([&] { return choose_messages(flags, options); })
+                            .and_then([&] { return check_not_piped(flags, options); })
                             .and_then([&] { return choose_source(flags, options); });
     return chosen ? read_messages(std::move(options)) : fail(options.command, chosen.error());
 }
@@ -169,9 +198,11 @@ int run(ReadFlags& flags) {
 void add_filter_options(Command& command, ReadFlags& flags) {
     auto& filter = flags.options.filter;
     command.add("--client", &filter.clients,
-                "Select messages from these client ids, such as 'orders/*'; repeatable (jsonl format only)", "PATTERN");
-    command.add("--exclude-client", &filter.excluded_clients, "Omit messages from these client ids; repeatable",
+                "Select messages from this client id and those below it, or from the ids that match a shell pattern; "
+                "repeatable (jsonl format only)",
                 "PATTERN");
+    command.add("--exclude-client", &filter.excluded_clients,
+                "Omit the messages that --client would select; repeatable", "PATTERN");
     command.add("--grep", &filter.texts,
                 "Select messages whose payload contains this literal string; if repeated, all must match", "TEXT");
     command.add("--exclude", &filter.excluded_texts, "Omit messages whose payload contains this string; repeatable",
@@ -203,9 +234,10 @@ void add_output_options(Command& command, ReadFlags& flags) {
     command
         .add("--short", &flags.options.is_short,
              "Print one readable line per message: local time, sequence, sender and text")
-        .excludes = {"--raw", "-z", "--json", "--parse-json", "--exec"};
+        .excludes = {"--raw", "-z", "--json", "--parse-json"};
     command.add("--raw", &flags.raw, "Print raw payloads, each followed by a newline");
-    command.add("-z", &flags.nul, "Print raw payloads, each followed by NUL, as anel send -z expects");
+    command.add("-z", &flags.nul,
+                "Print raw payloads, each followed by NUL, as anel send -z expects; stop at one that contains a NUL");
     command
         .add("--json", &flags.json,
              "Print one JSON object per message: sequence, round, time, node, and message (message_base64 if it is not "
@@ -241,8 +273,9 @@ Command reading_command(const char* name, const char* summary, bool follow) {
     auto& options = flags->options;
     options.command = name;
     options.selection.follow = follow;
-    options.retries_command = follow;
+    options.forward.retries = follow;
     Command command{name, summary, [flags] { return run(*flags); }};
+    command.typed = &flags->typed;
     add_where_option(command, flags->where);
     command.add("--sequence", &flags->sequence, "Select messages by sequence number", "N|N..M|N..");
     command.add("--since", &flags->since,
@@ -251,19 +284,19 @@ Command reading_command(const char* name, const char* summary, bool follow) {
     command.add("-n", &options.last_messages, "Start with the last N matching messages", "N");
     add_filter_options(command, *flags);
     command.add("--offset", &flags->offset, "Start at the first message at or after this byte offset", "BYTES");
-    auto& from = command.add(
-        "--from", &flags->from,
-        fmt::format("Start at the oldest message, or after the newest (default: {})", follow ? "end" : "start"));
+    auto& from = command.add("--from", &flags->from,
+                             fmt::format("Start at the oldest message, or after the newest (default: {})",
+                                         follow ? "end, but start with --reader or --cursor-file" : "start"));
     from.one_of = {"start", "end"};
     from.excludes = {"--sequence", "--since", "-n", "--offset"};
     command.add("--cursor", &flags->cursor, "Start after this cursor, overriding other options", "CURSOR");
     command
-        .add("--cursor-file", &flags->cursor_file, "Save the cursor in this file, and resume from it if it exists",
-             "FILE")
+        .add("--cursor-file", &flags->cursor_file,
+             "Save the cursor in this file. If it exists, resume from it, overriding other options", "FILE")
         .excludes = {"--cursor"};
     command.add("--reader", &flags->reader,
-                "Resume from the cursor committed under this name; retention keeps its unread messages. A new name "
-                "starts at the oldest message, unless other options say otherwise",
+                "Commit the cursor under this name, so that retention keeps the unread messages, and resume from it. "
+                "A cursor, --sequence or --from start moves the name; other starts apply only to a new name",
                 "NAME");
     command.add("--count", &options.messages_max, "Stop after this many messages", "N");
     command.add("--rounds", &options.rounds_max, "Stop after this many non-empty rounds", "N");
@@ -275,6 +308,7 @@ Command reading_command(const char* name, const char* summary, bool follow) {
     command.footer =
         "Without FOLDER or HOST:PORT, reads from the feeds in ANEL_FEEDS if that is set.\n"
         "Only durable messages are shown. Without --short, --raw, -z or --json, they appear as in output.txt.\n"
+        "A position cannot be saved while messages are printed into a pipe: pass the next program with --exec.\n"
         "Exit codes: 0 all messages were printed, or Ctrl-C was pressed while waiting for more, 1 reading failed\n"
         "or was interrupted (causes include missing or damaged messages, a cursor from a different history, a\n"
         "rejected reader name and a failed --exec), 2 usage error or no ledger, 4 no feed responded. anel watch\n"

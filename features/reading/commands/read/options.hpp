@@ -5,19 +5,28 @@
 #include <memory>
 #include <optional>
 
+#include "common/reading/named_reader.hpp"
 #include "common/reading/tailer.hpp"
 #include "features/reading/commands/read/context.hpp"
 #include "features/reading/commands/read/cursor_file.hpp"
-#include "features/reading/commands/read/forwarder.hpp"
 #include "features/reading/commands/read/searcher.hpp"
 #include "features/reading/commands/rows.hpp"
 #include "features/search/message_filter.hpp"
 
 namespace anel::command {
 
+struct ForwardOptions {
+    std::string command{};  ///< run by /bin/sh; if empty, rows go to standard output
+    bool retries = false;   ///< run the command again if it fails
+    std::uint64_t messages_max = 1000;
+    std::uint64_t bytes_max = 1 << 20;  ///< a larger row gets its own batch
+    std::uint64_t delay_ms = 200;       ///< how long to wait for more rows after a batch's first row
+    std::vector<Cursor> skipped{};      ///< the --skip messages, each identified by its sequence and round hash
+};
+
 struct ReadOptions {
     const char* command = "read";
-    std::unique_ptr<MessageSource> source;
+    std::unique_ptr<RetryingSource> source;
     std::optional<std::filesystem::path> folder;  ///< the source folder; unset when reading from feeds
     Selection selection;
     std::optional<std::uint64_t> last_messages;  ///< begin this many messages before the end of the selection
@@ -27,7 +36,6 @@ struct ReadOptions {
     std::unique_ptr<Searcher> searcher;  ///< null if there is no faster way than to read every message
     std::optional<MatchContext> context;
     ForwardOptions forward;
-    bool retries_command = false;  ///< retry the `forward` command if it fails
     RowFormat format = RowFormat::text;
     bool is_short = false;     ///< print ShortRows instead of `format`
     bool only_counts = false;  ///< print only the number of messages
@@ -35,6 +43,14 @@ struct ReadOptions {
     bool position = false;  ///< print only the range of available messages
     std::optional<CursorFile> cursor_file;
     std::string reader;  ///< the name under which the cursor is committed, if any
+    Truth truth = Truth::name;
+
+    [[nodiscard]] bool forwards() const { return !forward.command.empty(); }
+    [[nodiscard]] bool saves_position() const { return cursor_file || !reader.empty(); }
+    /// Whether a signal is the normal end.
+    [[nodiscard]] bool is_open_ended() const {
+        return selection.follow && !selection.last && !messages_max && !rounds_max;
+    }
 };
 
 /// @return the exit code

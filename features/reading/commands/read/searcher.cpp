@@ -70,8 +70,8 @@ private:
 
 class FeedSearcher final : public Searcher {
 public:
-    FeedSearcher(client::FeedSource& feeds, FilterOptions filter, Sequence stop_after)
-        : feeds_{feeds}, filter_{std::move(filter)}, stop_after_{stop_after} {}
+    FeedSearcher(const ChosenSource& chosen, FilterOptions filter, Sequence stop_after)
+        : feeds_{*chosen.feeds}, retrying_{*chosen.source}, filter_{std::move(filter)}, stop_after_{stop_after} {}
 
     [[nodiscard]] bool is_remote() const override { return true; }
 
@@ -79,7 +79,7 @@ public:
                                                 std::chrono::milliseconds wait) override {
         const bool is_new = cursor.sequence >= last;
         const FeedSearch request{cursor, is_new ? stop_after_ : last, filter_, is_new || is_at_end_};
-        const auto matches = ANEL_TRY(feeds_.search(request, wait));
+        const auto matches = ANEL_TRY(retrying_.screen(feeds_.search(request, wait), wait));
         if (!matches) return std::nullopt;
         is_at_end_ = matches->end <= cursor.sequence;
         MatchList found{matches->next, matches->end};
@@ -89,6 +89,7 @@ public:
 
 private:
     client::FeedSource& feeds_;
+    RetryingSource& retrying_;
     FilterOptions filter_;
     Sequence stop_after_;
     bool is_at_end_ = false;  ///< the node had nothing after the cursor, perhaps because its replica is behind
@@ -101,7 +102,7 @@ std::unique_ptr<Searcher> make_searcher(const ChosenSource& chosen, const Filter
     if (MessageFilter{filter}.passes_all()) return nullptr;
     if (chosen.folder) return std::make_unique<FolderSearcher>(*chosen.folder, filter);
     return chosen.feeds != nullptr && check_filter_limits(filter)
-               ? std::make_unique<FeedSearcher>(*chosen.feeds, filter, stop_after.value_or(Sequence{INT64_MAX}))
+               ? std::make_unique<FeedSearcher>(chosen, filter, stop_after.value_or(Sequence{INT64_MAX}))
                : nullptr;
 }
 

@@ -7,9 +7,6 @@
 
 namespace anel::command {
 
-ShortRows::ShortRows(const MessageFilter& filter, bool marks_gaps)
-    : filter_{filter}, marks_gaps_{marks_gaps}, highlights_{output_has_colors()} {}
-
 bool ShortRows::append(std::string& rows, const RoundText& round, const ParsedMessage& message) {
     const auto payload = message.payload();
     if (!payload) return false;

@@ -7,9 +7,11 @@ namespace anel::command {
 
 class ShortRows {
 public:
-    /// @param filter  must outlive this object; its matches are highlighted if standard output is a color terminal
+    /// @param filter  must outlive this object
     /// @param marks_gaps  print `--` where messages are left out, as grep does between groups of context
-    ShortRows(const MessageFilter& filter, bool marks_gaps);
+    /// @param highlights  show the filter's matches in color
+    ShortRows(const MessageFilter& filter, bool marks_gaps, bool highlights)
+        : filter_{filter}, marks_gaps_{marks_gaps}, highlights_{highlights} {}
     /// Escapes all control characters. Returns false and appends nothing if the payload cannot be decoded.
     [[nodiscard]] bool append(std::string& rows, const RoundText& round, const ParsedMessage& message);
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <poll.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -12,6 +13,12 @@
 #include "common/files/files.hpp"
 
 namespace anel::command {
+
+/// Whether standard output is a pipe or a socket.
+[[nodiscard]] inline bool output_is_pipe() {
+    struct stat status{};
+    return ::fstat(STDOUT_FILENO, &status) == 0 && (S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode));
+}
 
 /// Whether standard output is a pipe whose reader has closed it.
 [[nodiscard]] inline bool has_lost_reader() {
