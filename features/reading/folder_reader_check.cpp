@@ -50,17 +50,18 @@ ReadError FolderReader::other_ledger(const Cursor& cursor) {
                       last.next());
     };
     if (!are_related(cursor.ledger, identity().id)) return refuse("it belongs to another ring");
-    // A reader must not fall back to the original, where it would get the messages that the restore gave up.
-    if (identity().ancestors.front().id == LedgerId{})
-        return refuse("the reader's ledger was created from this one by a restore or repair");
     const auto left = identity().left(cursor.ledger);
     if (left && *left < cursor.sequence) return shares_up_to(*left);
-    // Two restores of one backup have no record of each other, so only the hash can show what they share.
     auto checked = check_history(cursor);
     if (!left && cursor.sequence > end()) checked = tl::unexpected{ends_before(cursor)};
-    else if (!left && cursor.hash == 0 && cursor.sequence != Sequence{})
-        checked = tl::unexpected{other_history("the reader's cursor has no hash that could be compared")};
-    if (checked) return shares_up_to(cursor.sequence);
+    if (checked && left) return shares_up_to(cursor.sequence);
+    // The reader's ledger may have been restored from this one, which then has the messages that the restore gave up.
+    if (checked) {
+        return refuse(
+            fmt::format("one of them was created by a restore or repair, and this may be the older one. If it "
+                        "is the right one, go on at sequence {}",
+                        cursor.sequence.next().value));
+    }
     // With this `resume`, `other_ledger` would tell the reader to continue.
     const auto& error = checked.error();
     const bool keeps_code = error.fault != ReadFault::other_history || error.resume == cursor.sequence.next();

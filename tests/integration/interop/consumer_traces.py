@@ -29,7 +29,7 @@ class Consumer:
         try:
             messages = [self.reader.read(TIMEOUT) for _ in range(count)]
         except anel.Unreadable as error:
-            assert str(error.resume) in str(error) or error.code == "removed", error
+            assert f"go on at sequence {error.resume or ''}" in str(error) or error.code == "removed", error
             return f"{error.code} {error.resume}"
         self.last = messages[-1].cursor
         return " ".join(str(message.sequence) for message in messages)
@@ -94,6 +94,7 @@ class Player:
                 ring.anel("prune", ring.data, "--retention-bytes", "64KiB")
                 return self.anel("read", ring.data, "--position").split()[0]
             case ["backup"]:
+                shutil.rmtree(self.backup, ignore_errors=True)
                 self.anel("backup", ring.data, self.backup)
             case ["restore"]:
                 ring.restore(self.backup)
