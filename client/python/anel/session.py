@@ -266,6 +266,7 @@ class Session(SessionLink):
             self._keyed_pause.grow()
 
     def _made_progress(self, now: float) -> None:
+        self._earned += 1
         self._dialer.reset_backoff()
         self._hellos_in_row = 0
         self._final_refusals = 0
@@ -301,7 +302,7 @@ class Session(SessionLink):
 
     def _pause(self, seconds: float, now: float) -> None:
         self._pause_until = now + seconds
-        self.state = State.PAUSED
+        self.state, self._earned = State.PAUSED, 0
         self._record_error(BUSY, "busy", self.node)
 
     def _on_reject(self, reject: wire.Reject, now: float) -> None:

@@ -5,6 +5,7 @@ This module performs no I/O. See session.py for the handling of replies.
 
 from __future__ import annotations
 
+import sys
 from contextlib import suppress
 from itertools import islice
 from math import inf
@@ -61,6 +62,7 @@ class SessionLink:
         self._probe_timeout = AdaptiveTimeout(self.timing.probe_timeout, 256 * self.timing.probe_timeout)
         self._progress_timeout = AdaptiveTimeout(self.timing.progress_timeout, 32 * self.timing.progress_timeout)
         self._keyed_pause = AdaptiveTimeout(self.timing.retry_pause, self.timing.answer_timeout)  # after `busy`
+        self._earned = sys.maxsize  # the frames that may be in flight: `busy` resets this, and each ack earns one more
         self._waiting_since = 0.0  # when we started waiting for the next welcome, ack or bye
         self._probe_deadline = 0.0  # when to send a probe, or when the outstanding probe times out
         self._probed_at: float | None = None  # when the outstanding probe was sent, if there is one
@@ -314,6 +316,8 @@ class SessionLink:
         # Hold back new messages during a redirect, because the ack for a resent message may lack its ledger sequence.
         if self._redirect.target is not None and 0 < backlog.numbered <= backlog.next:
             return False
+        if backlog.next - backlog.skipped >= max(self._earned, 1):
+            return False
         size = backlog.in_flight_bytes + backlog.batches[backlog.next].frame_bytes
         return backlog.in_flight_bytes == 0 or size <= self.limits.window_bytes
 
@@ -329,13 +333,16 @@ class SessionLink:
         return too_large_text(size, allowed) if size > allowed else ""
 
     def _may_send_keyed(self) -> bool:
-        return len(self.backlog.keyed_in_flight) < min(len(self.backlog.keyed), KEYED_IN_FLIGHT_MAX)
+        return len(self.backlog.keyed_in_flight) < min(len(self.backlog.keyed), self._keyed_max())
+
+    def _keyed_max(self) -> int:
+        return min(KEYED_IN_FLIGHT_MAX, max(self._earned, 1))
 
     def _send_keyed(self) -> None:
         backlog = self.backlog
         while self._may_send_keyed():
             waiting = (one for one in backlog.keyed if one not in backlog.keyed_in_flight)
-            for request in list(islice(waiting, KEYED_IN_FLIGHT_MAX - len(backlog.keyed_in_flight))):
+            for request in list(islice(waiting, self._keyed_max() - len(backlog.keyed_in_flight))):
                 keyed, allowed = backlog.keyed[request], self.limits.max_message_bytes
                 if (size := len(keyed.message) - wire.MESSAGE_OVERHEAD) > allowed:
                     error = (Unknown if keyed.was_sent else Refused)("too_large", too_large_text(size, allowed))

@@ -21,6 +21,7 @@
 #include "client/src/session/dialer.hpp"
 #include "client/src/session/holder_redirect.hpp"
 #include "client/src/session/regrouping.hpp"
+#include "client/src/session/slow_start.hpp"
 #include "common/base/instant.hpp"
 #include "common/protocol/client_protocol.hpp"
 
@@ -247,6 +248,7 @@ private:
     std::map<Ordinal, Keyed> keyed_;
     std::set<Ordinal> keyed_in_flight_;  ///< those that were sent over this link
     Regrouping regrouping_;
+    SlowStart slow_start_;
     Ordinal last_ordinal_{0};
     ClientSequence sent_{0};  ///< the highest client sequence that may have been pushed
     Round session_epoch_{0};  ///< identifies the current session; 0 until the first welcome

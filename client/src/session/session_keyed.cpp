@@ -24,7 +24,9 @@ Ordinal Session::add_keyed(const IdempotencyKey& key, const std::vector<Message>
     return last_ordinal_;
 }
 
-bool Session::may_send_keyed() const { return keyed_in_flight_.size() < std::min(keyed_.size(), keyed_in_flight_max); }
+bool Session::may_send_keyed() const {
+    return keyed_in_flight_.size() < std::min({keyed_.size(), keyed_in_flight_max, slow_start_.frames_max()});
+}
 
 void Session::send_keyed(Actions& actions) {
     for (auto next = keyed_.begin(); may_send_keyed();) {

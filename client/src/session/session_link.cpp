@@ -64,6 +64,7 @@ void Session::step(const Input& input, LinkNumber link, Instant now, Actions& ac
 /// Otherwise, they would have to be resent to the new node, and their acks might not include ledger sequences.
 bool Session::may_send(const Entry& entry) const {
     if (!entry.numbered() && redirect_.target() && next_ > 0) return false;
+    if (next_ - skipped_ >= slow_start_.frames_max()) return false;
     return in_flight_bytes_ == 0 || in_flight_bytes_ + entry.batch.frame_bytes() <= node_limits_.window_bytes;
 }
 

@@ -233,6 +233,7 @@ void Session::on_reply(const KeyedReject& reject, Instant now, Actions& actions)
 }
 
 void Session::made_progress(Instant now, Actions& actions) {
+    slow_start_.acked();
     last_error_.reset();
     dialer_.reset_backoff();
     hellos_in_row_ = 0;
@@ -261,6 +262,7 @@ void Session::on_reply(const Busy& busy, Instant now, Actions& actions) {
 void Session::pause_for(Duration time, Instant now) {
     pause_until_ = now + time;
     state_ = LinkState::paused;
+    slow_start_.refused();
     record_error({Code::busy, busy_text}, node());
 }
 
