@@ -1,4 +1,4 @@
-# docs/reference/alerts.md says what to do about each alarm.
+# docs/reference/alerts.md says what to do about each alarm. With several rings, give each target a label `ring`.
 groups:
   - name: anel
     rules:
@@ -29,9 +29,9 @@ groups:
         for: 1m
         annotations: {summary: "{{ $labels.instance }} does not answer"}
       - alert: AnelNotDurable
-        # The node that decides a round is the first to know that it is durable; others may hear of it later.
-        expr: max(anel_round) - max(anel_durable_round) > 0 and max(anel_durable_round) == max(anel_durable_round offset 10s)
-        for: 10s
+        # No node knows that the last round of the previous scrape is durable. This works at any scrape interval.
+        expr: max by (job, ring) (anel_round - clamp_min(idelta(anel_round[5m]), 0)) > max by (job, ring) (anel_durable_round)
+        for: 15s
         annotations: {summary: "rounds are decided and do not become durable"}
       - alert: AnelDiskFilling
         # At the pace of the last hour it is full within four, and less than a third is free.
@@ -46,8 +46,8 @@ groups:
         expr: increase(anel_rounds_disk_full_total[5m]) > 0
         annotations: {summary: "{{ $labels.instance }} finds no space on the volume"}
       - alert: AnelViewsChange
-        expr: increase(anel_views_total[10m]) > 3
-        annotations: {summary: "{{ $labels.instance }} entered more than three views in ten minutes"}
+        expr: increase(anel_views_unplanned_total[10m]) > 3
+        annotations: {summary: "{{ $labels.instance }} entered more than three unplanned views in ten minutes"}
       - alert: AnelRejects
         expr: increase(anel_rejects_total[5m]) > 0
         annotations: {summary: "{{ $labels.instance }} refuses messages of clients"}
@@ -57,7 +57,7 @@ groups:
         annotations: {summary: "a named reader of {{ $labels.instance }} is more than an hour behind"}
       - alert: AnelBackupTooOld
         # On several machines, the backup of any one folder will do.
-        expr: min(anel_backup_age_seconds) > 3600
+        expr: min by (job, ring) (anel_backup_age_seconds) > 3600
         annotations: {summary: "the last successful backup is more than an hour old"}
       - alert: AnelBackupFails
         expr: anel_backups_failed > 0
@@ -67,11 +67,11 @@ groups:
         for: 15m
         annotations: {summary: "{{ $labels.instance }} is over its retention limit, because a backup is behind"}
       - alert: AnelUploadTooOld
-        expr: min(anel_upload_age_seconds) > 3600
+        expr: min by (job, ring) (anel_upload_age_seconds) > 3600
         annotations: {summary: "the last successful off-site upload is more than an hour old"}
       - alert: AnelGatewayRefuses
-        # Not increase(), which misses the first refusal of each sender.
-        expr: anel_gateway_refused_requests_total unless anel_gateway_refused_requests_total == anel_gateway_refused_requests_total offset 10m
+        # Not increase(), which misses the first refusal of each sender. 422 is an idempotency conflict.
+        expr: anel_gateway_refused_requests_total{code!="422"} unless anel_gateway_refused_requests_total == anel_gateway_refused_requests_total offset 10m
         annotations: {summary: "the gateway {{ $labels.instance }} refused a request, and its sender may have dropped the events"}
       - alert: AnelGatewayHandshakesFail
         expr: increase(anel_gateway_failed_handshakes_total[5m]) > 3

@@ -166,6 +166,8 @@ void put_histograms(Families& out, const Report& report, const ProcessInfo& proc
 
 void put_ring_counters(Families& out, const RingCounters& ring) {
     out.counter("views_total", "Number of times this node has joined a newly formed ring.", ring.views);
+    out.counter("views_unplanned_total", "Those that were not caused by a node that joined or left gracefully.",
+                ring.unplanned_views);
     out.counter("tokens_received_total", "Number of times this node has received the token.", ring.tokens_received);
     out.counter("rounds_decided_total", "Rounds written by this node.", ring.rounds_decided);
     out.counter("messages_decided_total", "Messages written by this node.", ring.messages_decided);
@@ -179,7 +181,10 @@ void put_ring_counters(Families& out, const RingCounters& ring) {
     out.counter("checkpoints_total", "Checkpoints started by this node.", ring.checkpoints);
     out.counter("client_frames_total", "Frames received from clients.", ring.client_frames);
     out.counter("acks_total", "Acks sent to clients, including OK for plain text.", ring.acks);
-    out.counter("rejects_total", "Requests refused for any reason but overload, including plain text.", ring.rejects);
+    out.counter("rejects_total", "Requests refused for any reason but overload or a routine one, including plain text.",
+                ring.rejects - ring.routine_rejects);
+    out.counter("rejects_routine_total", "Requests refused during a change of view, or for an idempotency conflict.",
+                ring.routine_rejects);
     out.counter("client_unusable_total", "Client requests that were malformed or too large.", ring.unusable);
     out.counter("busys_total", "Requests refused as busy, including plain text.", ring.busys);
 }

@@ -129,6 +129,17 @@ std::string Observer::why_changed_to(const std::vector<NodeId>& members) const {
     return text.empty() ? reason_ : text;
 }
 
+bool Observer::is_planned(const View& view) const {
+    const auto has_left = [&](const auto& member) {
+        return reported_.contains(member.id) && reported_.at(member.id) == SuspectReason::leave;
+    };
+    const auto stays_or_has_left = [&](const auto& member) {
+        return view.has(member.id, member.incarnation) || has_left(member);
+    };
+    const bool has_changed = view.members.size() > members_.size() || std::ranges::any_of(members_, has_left);
+    return has_changed && std::ranges::all_of(members_, stays_or_has_left);
+}
+
 std::map<NodeId, Departure> Observer::departures_before(const View& view, Instant now) {
     std::map<NodeId, Departure> departures;
     for (const auto& member : members_) {
@@ -250,6 +261,11 @@ void Observer::observe(const Action& action, Moment now) {
 void Observer::client_refused(const Refusal& refusal, Instant now) {
     const auto code = refusal.code;
     ++(code == RejectCode::busy ? counters_.busys : counters_.rejects);
+    // A change of view causes these, and an application may race for an idempotency key on purpose.
+    const bool is_routine = code == RejectCode::no_ring || code == RejectCode::shutting_down ||
+                            code == RejectCode::hello_first || code == RejectCode::unknown || code == RejectCode::gap ||
+                            (code == RejectCode::conflict && refusal.request.kind != RequestId::Kind::session);
+    if (is_routine) ++counters_.routine_rejects;
     if (code != RejectCode::malformed && code != RejectCode::too_large) return;
     ++counters_.unusable;
     if (const auto others = refused_log_.may_log(now)) {
@@ -333,6 +349,7 @@ void Observer::after(const NodeStatus& status, Moment now) {
     }
     if (status.view && epoch != epoch_) {
         ++counters_.views;
+        if (!is_planned(*status.view)) ++counters_.unplanned_views;
         std::vector<NodeId> members;
         for (const auto& member : status.view->members) members.push_back(member.id);
         const auto why = why_changed_to(members);

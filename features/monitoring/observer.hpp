@@ -30,10 +30,12 @@ struct RingCounters {
     std::uint64_t grants = 0;
     std::uint64_t grants_refused = 0;
     std::uint64_t views = 0;
+    std::uint64_t unplanned_views = 0;  ///< those that no node has caused by joining or by leaving gracefully
     std::uint64_t client_frames = 0;
     std::uint64_t acks = 0;
     std::uint64_t rejects = 0;
-    std::uint64_t unusable = 0;  ///< requests that were malformed or too large
+    std::uint64_t routine_rejects = 0;  ///< the part of `rejects` that clients handle by themselves
+    std::uint64_t unusable = 0;         ///< requests that were malformed or too large
     std::uint64_t busys = 0;
     std::uint64_t checkpoints = 0;
     /// The latest range of consecutive messages that this node wrote. The status page uses this range to show which
@@ -106,6 +108,8 @@ public:
 private:
     void suspected(NodeId reporter, const Suspect& suspect);
     void find_leavers();
+    /// Whether this view differs from the last one only by nodes that have joined, or have left gracefully.
+    [[nodiscard]] bool is_planned(const View& view) const;
     void extend_written_range();
     [[nodiscard]] std::string why_ended(Instant now) const;
     void log_if_slow(std::string_view what, Duration took, Instant now);

@@ -6,3 +6,4 @@ scrape_configs:
     scrape_interval: 5s
     static_configs:
       - targets: ["127.0.0.1:5080", "127.0.0.1:5081", "127.0.0.1:5082"]
+        labels: {ring: main}

@@ -114,6 +114,14 @@ class Observe(unittest.TestCase):
         self.assertTrue(asked or query.startswith("up{"), query)
         self.assertEqual(asked - self.names, set(), query)
 
+    def assert_rules(self, interval, series, **tests):
+        inputs = [{"series": name, "values": values} for name, values in series.items()]
+        with tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
+            json.dump({"rule_files": [str(OBSERVE / "alarms.yml")], "evaluation_interval": "10s",
+                       "tests": [{"interval": interval, "input_series": inputs, **tests}]}, file)
+            file.flush()
+            run_tool(self, PROMTOOL, "test", "rules", file.name)
+
     def test_prometheus_accepts_the_metrics(self):
         with Ring(BINARIES, 1, http=True) as ring:
             ring.wait_healthy()
@@ -188,7 +196,7 @@ class Observe(unittest.TestCase):
             'anel_disk_size_bytes{instance="a"}': "3000x66",
             'anel_disk_available_bytes{instance="a"}': "1050-10x66",
             'anel_time_seconds{instance="a"}': "0+10x5 9000+10x60",
-            'anel_views_total{instance="a"}': "1x5 9x60",
+            'anel_views_unplanned_total{instance="a"}': "1x5 9x60",
             'anel_rejects_total{instance="a"}': "0x5 1x60",
             'anel_gateway_refused_requests_total{instance="a"}': "_x6 1x60",
             'anel_gateway_failed_handshakes_total{instance="a"}': "0x5 9x60",
@@ -209,7 +217,6 @@ class Observe(unittest.TestCase):
                   "AnelBackupFails": "70s", "AnelBackupFillsDisk": "17m"}
         named = re.findall(r"alert: (\w+)", read("compose", "observe", "alarms.yml"))
         self.assertEqual(set(named), set(sounds))
-        rules = os.path.join(OBSERVE, "alarms.yml")
         for alarm, late in sounds.items():
             text = re.search(rf"alert: {alarm}\n(?: +#.*\n)?(?: +.*\n)*? +annotations: {{summary: \"(.*)\"}}",
                              read("compose", "observe", "alarms.yml")).group(1).replace("{{ $labels.instance }}", "a")
@@ -217,15 +224,39 @@ class Observe(unittest.TestCase):
             labels |= {"job": "anel"} if alarm == "AnelNotAnswering" else {}
             labels |= {"reader": "stuck"} if alarm == "AnelReaderBehind" else {}
             sounding = [{"exp_labels": labels, "exp_annotations": {"summary": text}}]
-            test = {"rule_files": [rules], "evaluation_interval": "10s", "tests": [{
-                "interval": "10s",
-                "input_series": [{"series": name, "values": values} for name, values in series.items()],
-                "alert_rule_test": [{"eval_time": "50s", "alertname": alarm, "exp_alerts": []},
-                                    {"eval_time": late, "alertname": alarm, "exp_alerts": sounding}]}]}
-            with self.subTest(alarm=alarm), tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
-                json.dump(test, file)
-                file.flush()
-                run_tool(self, PROMTOOL, "test", "rules", file.name)
+            with self.subTest(alarm=alarm):
+                self.assert_rules("10s", series, alert_rule_test=[{"eval_time": "50s", "alertname": alarm, "exp_alerts": []},
+                                                                  {"eval_time": late, "alertname": alarm, "exp_alerts": sounding}])
+
+    def test_a_healthy_ring_does_not_hide_another_at_any_scrape_interval(self):
+        series = {'anel_round{ring="good"}': "9000+50x200", 'anel_durable_round{ring="good"}': "8999+50x200",
+                  'anel_round{ring="idle"}': "7x200", 'anel_durable_round{ring="idle"}': "7x200",
+                  'anel_round{ring="bad"}': "1+50x200", 'anel_durable_round{ring="bad"}': "1x200",
+                  'anel_round{ring="stuck"}': "1 2x200", 'anel_durable_round{ring="stuck"}': "1x200"}
+        for metric in "anel_backup_age_seconds", "anel_upload_age_seconds":
+            series |= {f'{metric}{{ring="good"}}': "60x200", f'{metric}{{ring="bad"}}': "9000x200"}
+        series |= {'anel_gateway_refused_requests_total{ring="good",code="422"}': "_ 1+1x200"}
+        firing = [("AnelNotDurable", "bad"), ("AnelNotDurable", "stuck"), ("AnelBackupTooOld", "bad"), ("AnelUploadTooOld", "bad")]
+        samples = [{"labels": f'{{alertname="{name}",ring="{ring}"}}', "value": 1} for name, ring in firing]
+        for interval in "5s", "15s", "60s":
+            tests = [{"expr": 'count by (alertname, ring) (ALERTS{alertstate="firing"})', "eval_time": f"{seconds}s",
+                      "exp_samples": samples} for seconds in range(180, 300, 10)]
+            with self.subTest(interval=interval):
+                self.assert_rules(interval, series, promql_expr_test=tests)
+
+    def test_a_rolling_restart_and_an_idempotency_conflict_count_for_no_alert(self):
+        with Ring(BINARIES, 3, http=True) as ring:
+            ring.wait_healthy()
+            before = ring.metrics(0)
+            for node in ring.nodes[1:] * 2:
+                node.stop()
+                node.start()
+                ring.wait_healthy()
+            codes = [ring.anel("send", "--nodes", ring.addresses().split(",")[0], "--idempotency-key", "one", text).returncode for text in "ab"]
+            self.assertEqual(codes, [0, 1])
+            grown = {name: value - before.get(name, 0) for name, value in ring.metrics(0).items()}
+            self.assertEqual((grown["anel_rejects_total"], grown["anel_rejects_routine_total"] > 0), (0, True))
+            self.assertGreaterEqual(grown["anel_views_total"] - grown["anel_views_unplanned_total"], 4)
 
     def test_the_alerts_match_the_documentation(self):
         documented = read("docs", "reference", "alerts.md").split("\n## Alerts")[1].split("\n## ")[0]
