@@ -173,6 +173,23 @@ class Debian12(Machine):
         self.timer()
         self.assertEqual(self.ends(), [[8], [6]])
 
+    def test_a_snapshot_that_lacks_an_unreadable_file_is_never_listed(self):
+        self.send(2, rotate=True)
+        self.timer()
+        self.send(1, rotate=True)
+        (self.folder / "bin").mkdir()
+        restic, file = self.folder / "bin/restic", self.backup / "output.000002.txt"
+        restic.touch(0o755)
+        for condition in "$1 = backup", '$1 = backup -a "${*%--dry-run}" = "$*"':  # the file fails at once, or only at the last moment
+            restic.write_text(f"#!/bin/sh\n[ {condition} ] || exec {self.restic} \"$@\"\nchmod 0 {file}\n"
+                              f'setpriv --bounding-set -dac_override,-dac_read_search {self.restic} "$@"\n'
+                              f"code=$?; chmod 644 {file}; exit $code\n")
+            self.timer(code=1)
+            self.assertEqual(self.ends(), [[2]])
+        restic.unlink()
+        self.timer()
+        self.check_restore(self.sent)
+
     def test_the_script_removes_a_restic_lock_only_if_it_is_stale(self):
         self.send(1)
         self.timer()
