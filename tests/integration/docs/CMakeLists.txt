@@ -28,6 +28,7 @@ anel_test(recipe_sinks TIER release PACKAGES postgresql sqlite3 COMMAND ${shippi
 set(outbox ${python} ${CMAKE_CURRENT_SOURCE_DIR}/outbox_test.py --verbose)
 anel_test(outbox_sqlite TIER full COMMAND ${outbox} SQLite)
 anel_test(outbox_postgresql TIER full PACKAGES postgresql COMMAND ${outbox} PostgreSQL)
+anel_test(outbox_standby TIER full PACKAGES postgresql iproute2 COMMAND ${outbox} Network.test_a_standby_takes_over_from_a_dead_machine)
 anel_test(outage TIER release PACKAGES cron golang-go journal libczmq4 libmessage-passing-zeromq-perl logrotate postgresql
           python3-logbook rsyslog sqlite3)
 anel_test(writers TIER release PACKAGES writers logrotate postgresql)

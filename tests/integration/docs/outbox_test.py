@@ -1,4 +1,4 @@
-"""Runs the schema and the relay of docs/guides/outbox.md. The argument selects the database: SQLite or PostgreSQL."""
+"""Runs the schema and the relay of docs/guides/outbox.md. The argument selects the database: SQLite, PostgreSQL or Network."""
 
 import contextlib
 import importlib.util
@@ -7,13 +7,14 @@ import pathlib
 import re
 import signal
 import sqlite3
+import subprocess
 import sys
 import unittest
 
 from tests.integration.docs import guide_runner
 from tests.integration.docs.recipes_test import Recipe
-from tests.integration.docs.shipping_test import WithPostgreSQL
-from tests.support.harness import TIMEOUT, skip_file, wait_until
+from tests.integration.docs.shipping_test import WithPostgreSQL, fetch_postgresql
+from tests.support.harness import TIMEOUT, enter_namespaces, skip_file, wait_until
 
 CODE = {language: text for _, language, text in guide_runner.blocks("outbox")}
 TOO_LARGE = "é" * 3000  # exceeds the limit in bytes, but not in characters
@@ -161,9 +162,11 @@ class SQLite(Outbox, Recipe):
 
 
 class PostgreSQL(Outbox, WithPostgreSQL):
+    HOST = ""
+
     def setUp(self):
         super().setUp()
-        self.start_postgresql()
+        self.start_postgresql(self.HOST)
         self.database = f"postgresql:///postgres?user=anel&host={self.environment['PGHOST']}"
         self.db = self.enterContext(wait_until(self.connect, "PostgreSQL accepts connections", step=0.1))
         self.db.execute(CODE["sql"])
@@ -188,7 +191,30 @@ class PostgreSQL(Outbox, WithPostgreSQL):
         self.kill(relay)
 
 
+class Network(PostgreSQL):
+    HOST = "127.0.0.2"
+
+    def test_a_standby_takes_over_from_a_dead_machine(self):
+        (self.folder / "relay.py").write_text(CODE["python"])
+        local, self.database = self.database, f"postgresql://anel@{self.HOST}/postgres"
+        first = self.relay()
+        self.insert()
+        self.check_delivery(first)
+        self.database = local
+        standby = self.relay()
+        wait_until(lambda: self.is_waiting_for_lock(standby), "the standby waits")
+        for direction in "from", "to":  # the server never learns that the connection was closed
+            subprocess.run(["ip", "rule", "add", "priority", "0", direction, self.HOST, "blackhole"], check=True)
+        subprocess.run("ip rule del priority 0 table local && ip rule add priority 1 table local", shell=True, check=True)
+        self.kill(first)
+        self.insert()
+        self.check_delivery(standby)
+
+
 if __name__ == "__main__":
-    if "PostgreSQL" in sys.argv and not importlib.util.find_spec("psycopg"):
+    if "SQLite" not in sys.argv and not importlib.util.find_spec("psycopg"):
         skip_file("python3-psycopg is not installed")
+    if any(word.startswith("Network") for word in sys.argv):
+        fetch_postgresql()
+        enter_namespaces("--net")
     unittest.main()

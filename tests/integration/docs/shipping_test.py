@@ -144,11 +144,14 @@ class Proxies(Shipping):
         self.check("HAProxy")
 
 
+def fetch_postgresql():
+    return from_debian(f"postgresql-{RELEASE}", RELEASE, "^postgresql(-client)?-[0-9]+$")
+
+
 class WithPostgreSQL(Recipe):
-    def start_postgresql(self):
+    def start_postgresql(self, host=""):
         # It refuses to run as root, and another user may not reach this repository.
-        root = pathlib.Path(shutil.copytree(from_debian(f"postgresql-{RELEASE}", RELEASE, "^postgresql(-client)?-[0-9]+$"),
-                                            self.folder / "pg", symlinks=True))
+        root = pathlib.Path(shutil.copytree(fetch_postgresql(), self.folder / "pg", symlinks=True))
         user = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"] if os.getuid() == 0 else []
         for folder in self.folder.parent, self.folder:
             folder.chmod(folder.stat().st_mode | 0o011)
@@ -157,7 +160,7 @@ class WithPostgreSQL(Recipe):
         self.environment.update(PATH=f"{programs}:{self.environment['PATH']}", PGHOST=str(root), PGUSER="anel", PGDATABASE="postgres")
         subprocess.run([*user, programs / "initdb", "--no-sync", "-Uanel", "-Atrust", "-EUTF8", "data"], cwd=root, check=True,
                        stdout=subprocess.DEVNULL)
-        server = self.start(*user, programs / "postgres", "-D", "data", "-h", "", "-k", root, cwd=root)
+        server = self.start(*user, programs / "postgres", "-D", "data", "-h", host, "-k", root, cwd=root)
         self.addCleanup(lambda: server.send_signal(signal.SIGQUIT) or server.wait())
         return programs
 
