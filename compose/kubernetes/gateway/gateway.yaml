@@ -14,7 +14,7 @@ spec:
   template:
     metadata: {labels: {app: anel-gateway}}
     spec:
-      terminationGracePeriodSeconds: 60  # for the requests that it holds
+      terminationGracePeriodSeconds: 70  # for preStop, and for the requests that it holds
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext: {seccompProfile: {type: RuntimeDefault}, runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000}
@@ -30,6 +30,8 @@ spec:
               set -- --nodes anel:5001 --bind '*' --tokens tokens --key gateway.key_secret
               [ ! -e tls.crt ] || set -- "$@" --tls-cert tls.crt --tls-key tls.key
               exec anel gateway "$@"
+          # Kubernetes sends SIGTERM while the Service may still route new connections here.
+          lifecycle: {preStop: {exec: {command: [sleep, "10"]}}}
           ports: [{name: http, containerPort: 8090}]
           resources: {requests: {cpu: 50m, memory: 64Mi}, limits: {memory: 2Gi}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
