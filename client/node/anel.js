@@ -1,7 +1,8 @@
 // Anel's client for Node.js. anel.d.ts documents the calls, and docs/reference/protocol.md, section 1.1, has the rules.
 import { randomBytes } from "node:crypto";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { AnelError, Link, readKey } from "./link.js";
+import { readKey } from "./key.js";
+import { AnelError, Link } from "./link.js";
 
 export { AnelError };
 export { Reader } from "./reader.js";
@@ -27,6 +28,7 @@ export class Client {
   #queued = 0; // since the start
   #queueBytes = 0;
   #batch = []; // messages in flight; either all have an idempotency key, or the last has the number `#session.sent`
+  #earned = Infinity; // the keyed messages that may be in flight: `busy` resets this, and each ack earns one more
   #draining = null;
   #closing = null;
   #error = null; // why the client has stopped
@@ -138,7 +140,8 @@ export class Client {
     if (!this.#link.isConnected || mayBeEvicted) await this.#hello();
     if (!batch.length) this.#fillBatch(queue);
     if (!batch.length) return;
-    if (isKeyed) return this.#pushKeyed();
+    while (isKeyed && batch.length) await this.#pushKeyed();
+    if (isKeyed) return;
     const first = session.acked + 1;
     session.sent = session.acked + batch.length;
     const push = ["push", session.id, session.instance, first, batch.map(({ timestamp, payload }) => [timestamp, payload])];
@@ -155,7 +158,7 @@ export class Client {
 
   /** Sends each message as a request of its own. Those that are still in the batch afterwards go to the next node. */
   async #pushKeyed() {
-    const requests = [...this.#batch];
+    const requests = this.#batch.slice(0, Math.max(this.#earned, 1));
     for (const [index, { timestamp, payload, key }] of requests.entries())
       await this.#link.send(["keyed_push", this.#session.id, index + 1, "", key, 0, "", [[timestamp, payload]]]);
     let rejection; // thrown only at the end, or a rate limit would keep us from ever reading an ack
@@ -166,6 +169,7 @@ export class Client {
         const [sequence, , , hash] = fields;
         if (sequence >= Number(this.#cursor.split(":")[1])) this.#cursor = `${this.#ledger}:${sequence}:${hash}`;
         message.resolve({ sequence });
+        this.#earned++;
       } else if (fields[0] === "conflict") {
         message.reject(new AnelError("idempotency_conflict", fields[1]));
       } else {
@@ -174,6 +178,7 @@ export class Client {
       }
       this.#batch.splice(this.#batch.indexOf(message), 1);
     }
+    if (rejection?.code === "busy") this.#earned = 0;
     if (rejection) throw rejection;
   }
 

@@ -1,6 +1,5 @@
 // A connection to one node at a time, which fails over to the next one. Both the client and the reader use it.
 import { lookup } from "node:dns/promises";
-import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Packr } from "msgpackr";
 import { Dealer } from "zeromq";
@@ -11,6 +10,8 @@ const TIMEOUT_MS = 2000; // grows while no node answers, to allow for slow disks
 const TIMEOUT_MS_MAX = 128_000;
 const SILENT_NODE_MS = 10_000; // how long a silent node may take to contradict a final rejection
 const RETRY_MS = 100;
+const BUSY_MS_MAX = 8000;
+const NODES_MAX = 64;
 const msgpack = new Packr({ useRecords: false, int64AsType: "auto" });
 
 export class AnelError extends Error {
@@ -21,20 +22,11 @@ export class AnelError extends Error {
 }
 
 function expandPorts(address) {
-  const [, host, first, last = first] = address.trim().match(/^(?:tcp:\/\/)?([\w.-]+|\[.+\]):(\d+)(?:\.\.(\d+))?$/) ?? [];
-  if (!(1 <= +first && +first <= +last && +last <= 65535))
+  const [, name, first, last = first] = address.match(/^(?:tcp:\/\/)?([^/;"']+):(\d+)(?:\.\.(\d+))?$/) ?? [];
+  if (!(1 <= +first && +first <= +last && +last <= 65535 && last - first < NODES_MAX))
     throw new TypeError(`invalid address '${address}': expected HOST:PORT or HOST:FIRST..LAST`);
+  const host = name.includes(":") && !name.startsWith("[") ? `[${name}]` : name;
   return Array.from({ length: last - first + 1 }, (_, index) => `${host}:${+first + index}`);
-}
-
-export function readKey(file) {
-  if (!file) return {};
-  const text = readFileSync(file, "utf8");
-  const field = (name) => text.match(new RegExp(`^\\s+${name} = "(.*)"`, "m"))?.[1];
-  const curve = { curveServerKey: field("server"), curvePublicKey: field("public-key"), curveSecretKey: field("secret-key") };
-  if (Object.values(curve).some((key) => key?.length !== 40))
-    throw new TypeError(`${file} is not a client's key file: use the file that anel key new created`);
-  return { curve, ids: field("ids")?.split(/\s*,\s*/) };
 }
 
 async function connects(events) {
@@ -47,12 +39,14 @@ export class Link {
   #curve;
   #socket = null;
   #timeouts = 0; // since the last success
+  #pauseMs = 0; // how long the last node has asked us to wait
   #wasServed = false;
   isClosed = false;
   first; // the first node that was given
 
   constructor(nodes, curve) {
-    this.#nodes = [...new Set(String(nodes).split(",").flatMap(expandPorts))];
+    this.#nodes = [...new Set(String(nodes).match(/[^, \t\r\n]+/g)?.flatMap(expandPorts))];
+    if (!this.#nodes.length) throw new TypeError("no nodes were specified; provide at least one HOST:PORT");
     this.first = this.#nodes[0];
     this.#curve = curve;
   }
@@ -109,7 +103,10 @@ export class Link {
       const [, kind, ...fields] = msgpack.unpack((await this.#socket.receive()).at(-1));
       this.#wasServed ||= kind !== "reject";
       if (wanted.includes(kind)) return fields;
-      if (kind === "busy") throw new AnelError(kind, "the node is overloaded, or the key has reached its rate limit");
+      if (kind === "busy") {
+        this.#pauseMs = Math.min(Math.max(fields[2], RETRY_MS), BUSY_MS_MAX);
+        throw new AnelError(kind, "the node is overloaded, or the key has reached its rate limit");
+      }
       if (kind !== "reject") continue;
       const isFeed = typeof fields[1] === "string";
       const [code, text, resume] = isFeed ? fields : fields.slice(2, 4);
@@ -122,7 +119,7 @@ export class Link {
   async retry(attempt) {
     const errors = new Map(); // the latest error of each node
     let [deadline, hasWarned] = [Infinity, false];
-    for (this.#timeouts = 0; ; await sleep(RETRY_MS)) {
+    for (this.#timeouts = 0; ; await this.#pause()) {
       try {
         return await attempt();
       } catch (error) {
@@ -146,6 +143,12 @@ export class Link {
       process.emitWarning(`still trying: ${[...reasons].join(". ")}`, "AnelWarning");
       hasWarned = true;
     }
+  }
+
+  /** Waits in steps, so that close() ends even a long pause soon. */
+  async #pause() {
+    do await sleep(RETRY_MS);
+    while ((this.#pauseMs -= RETRY_MS) > 0 && !this.isClosed);
   }
 
   /** Closes the socket, which discards late responses. The next request goes to the next node. */

@@ -4,8 +4,11 @@ import { AnelError, Link } from "./link.js";
 
 const COMMIT_EVERY_MS = 200;
 
+/** @param {string} cursor */
 export const sequenceOf = (cursor) => Number(cursor.split(":")[1]);
+/** @param {string} cursor */
 const ledgerOf = (cursor) => cursor.split(":")[0];
+/** @param {string} text */
 const warn = (text) => process.emitWarning(text, "AnelWarning");
 
 export class Name {
@@ -13,22 +16,33 @@ export class Name {
   #follows; // the reader has its own position, to which the name moves, also backward
   #feeds;
   #curve;
+  /** @type {Link | undefined} */
   #link;
   #committed = ""; // as last reported by a node; empty if the name does not exist
-  #handled; // the cursor that commitSoon() was last given
+  #handled = ""; // the cursor that commitSoon() was last given
   #isPassing = false; // a background commit is running or about to
   #last = Promise.resolve(); // the latest commit, for which the next one waits
+  /** @type {unknown} */
   #error = null; // why a background commit was refused
 
+  /**
+   * @param {string | readonly string[]} feeds
+   * @param {import("./key.js").Curve | undefined} curve
+   * @param {string} name
+   * @param {boolean} follows
+   */
   constructor(feeds, curve, name, follows) {
     if (typeof name !== "string" || !/^[A-Za-z\d][\w.-]{0,39}$/.test(name)) {
       const rule = "use 1 to 40 letters, digits, '.', '_' and '-', beginning with a letter or a digit";
       throw new TypeError(`'${name}' is not a valid reader name; ${rule}`);
     }
-    [this.#name, this.#follows, this.#feeds, this.#curve] = [name, follows, feeds, curve];
+    this.#name = name;
+    this.#follows = follows;
+    this.#feeds = feeds;
+    this.#curve = curve;
   }
 
-  /** Returns the cursor that overrides the reader's start, if any. */
+  /** @returns {Promise<string | null>} the cursor that overrides the reader's start, if any */
   async fetchStart() {
     const link = this.#open();
     try {
@@ -39,13 +53,14 @@ export class Name {
         this.pause();
         return await this.fetchStart();
       }
-    } catch (error) {
+    } catch (/** @type {any} */ error) {
       // A name that is past the end of the ledger does not matter to a reader that is about to move it.
       if (error.code !== "other_history" || !this.#follows) throw error;
     }
     return (!this.#follows && this.#committed) || null;
   }
 
+  /** @param {string} cursor */
   commit(cursor) {
     const link = this.#open();
     const committed = this.#last.then(() => this.#move(link, cursor));
@@ -53,14 +68,21 @@ export class Name {
     return committed;
   }
 
-  /** Commits in the background, a few times a second. Throws if an earlier such commit was refused. */
+  /**
+   * Commits in the background, a few times a second. Throws if an earlier such commit was refused.
+   * @param {string} cursor
+   */
   commitSoon(cursor) {
     if (this.#error) throw this.#error;
     this.#handled = cursor;
     if (!this.#isPassing) this.#pass(this.#open());
   }
 
-  /** Resolves to false if no node has confirmed the commit in time. */
+  /**
+   * Resolves to false if no node has confirmed the commit in time.
+   * @param {string} cursor
+   * @param {number} timeoutMs
+   */
   async commitWithin(cursor, timeoutMs) {
     this.#handled = cursor;
     let isLate = false;
@@ -96,10 +118,12 @@ export class Name {
     return this.#link;
   }
 
+  /** @param {string} cursor */
   #mustRewindTo(cursor) {
     return this.#follows && sequenceOf(this.#committed) > sequenceOf(cursor);
   }
 
+  /** @param {Link} link */
   async #pass(link) {
     this.#isPassing = true;
     try {
@@ -113,6 +137,10 @@ export class Name {
     this.#isPassing = false;
   }
 
+  /**
+   * @param {Link} link
+   * @param {string} cursor
+   */
   async #move(link, cursor) {
     const make = Number(ledgerOf(this.#committed) !== ledgerOf(cursor)); // a restored ledger may be older than the name
     // The answer may show that the name is ahead, for example after a late commit of the previous process.
@@ -121,7 +149,7 @@ export class Name {
     const before = sequenceOf(this.#committed);
     try {
       await this.#ask(link, cursor, make, 1);
-    } catch (error) {
+    } catch (/** @type {any} */ error) {
       if (error.code !== "malformed") throw error;
       warn(`this node is too old to move the reader ${this.#name} back, so retention does not wait for it`);
       this.#follows = false;
@@ -130,7 +158,11 @@ export class Name {
     if (after < before) warn(`moved the reader ${this.#name} back from sequence ${before + 1} to ${after + 1}`);
   }
 
-  /** Returns whether the node has a replica. */
+  /**
+   * Returns whether the node has a replica.
+   * @param {Link} link
+   * @param {(string | number)[]} fields
+   */
   async #ask(link, ...fields) {
     const [committed, isReplica] = await link.retry(async () => {
       if (link.isClosed) throw new AnelError("closed", "the connection was closed");

@@ -1,16 +1,24 @@
 // Anel's reader for Node.js. anel.d.ts documents the calls, and docs/reference/protocol.md, section 3.3, has the rules.
-import { AnelError, Link, readKey } from "./link.js";
+import { readKey } from "./key.js";
+import { AnelError, Link } from "./link.js";
 import { Name, sequenceOf } from "./name.js";
 
 const FETCH_BYTES = 1024 * 1024;
 const EMPTY_FETCHES_MAX = 5;
 
+/** @typedef {[number, number, Date, number, Uint8Array, string, string | Uint8Array | null]} Row */
+
 export class Reader {
   #link;
+  /** @type {Name | null} */
   #name = null;
   #cursor; // after the last message that was yielded; "oldest" or "end" until a node has answered
   #hasBegun = false; // the name has been moved to the start
 
+  /**
+   * @param {string | readonly string[]} feeds
+   * @param {{ start?: string | number | null, name?: string, keyFile?: string }} options
+   */
   constructor(feeds, { start, name, keyFile, ...others } = {}) {
     if (Object.keys(others).length) throw new TypeError("invalid options: expected { start, name, keyFile }");
     const { curve } = readKey(keyFile);
@@ -23,7 +31,7 @@ export class Reader {
 
   async *[Symbol.asyncIterator]() {
     try {
-      if (this.#name && !this.#hasBegun && !this.#link.isClosed) await this.#takeName();
+      if (this.#name && !this.#hasBegun && !this.#link.isClosed) await this.#takeName(this.#name);
       for (let empty = 0; ; ) {
         this.#name?.commitSoon(this.#cursor);
         const rows = await this.#fetch(FETCH_BYTES);
@@ -46,7 +54,7 @@ export class Reader {
   }
 
   async done(timeoutMs = 10_000) {
-    return !this.#hasBegun || this.#name.commitWithin(this.#cursor, timeoutMs);
+    return !this.#name || !this.#hasBegun || this.#name.commitWithin(this.#cursor, timeoutMs);
   }
 
   close() {
@@ -54,17 +62,22 @@ export class Reader {
     this.#name?.pause();
   }
 
-  async #takeName() {
-    this.#cursor = (await this.#name.fetchStart()) ?? this.#cursor;
+  /** @param {Name} name */
+  async #takeName(name) {
+    this.#cursor = (await name.fetchStart()) ?? this.#cursor;
     await this.#fetch(0);
-    await this.#name.commit(this.#cursor);
+    await name.commit(this.#cursor);
     this.#hasBegun = true;
   }
 
+  /**
+   * @param {number} bytes
+   * @returns {Promise<Row[]>}
+   */
   async #fetch(bytes) {
     try {
       return await this.#link.retry(() => this.#ask(bytes));
-    } catch (error) {
+    } catch (/** @type {any} */ error) {
       // Go on if a restore or an adoption has kept the history up to the cursor.
       const isInherited = error.code === "other_ledger" && error.resume === sequenceOf(this.#cursor) + 1;
       if (!isInherited || this.#cursor.startsWith(":")) throw error;
@@ -74,12 +87,14 @@ export class Reader {
     }
   }
 
+  /** @param {number} bytes */
   async #ask(bytes) {
     await this.#link.connect();
     if (!this.#cursor.includes(":")) {
       const [ledger, , oldest, end] = await this.#link.ask(["find", 0, 0, 0], "bounds");
       this.#cursor = `${ledger}:${this.#cursor === "end" ? end : oldest - 1}:`;
     }
+    /** @type {[string, number, Row[]]} */
     const [cursor, , rows] = await this.#link.ask(["fetch", this.#cursor, bytes], "messages");
     const [ledger, last] = this.#cursor.split(":");
     if (!cursor.startsWith(ledger) || rows.some(([sequence], index) => sequence !== Number(last) + 1 + index))

@@ -3,11 +3,10 @@
 #include <fmt/format.h>
 #include <zmq.h>
 
-#include <algorithm>
-
 #include "common/base/random_number.hpp"
 #include "common/protocol/certificate.hpp"
 #include "common/protocol/limits.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel::client {
 
@@ -20,11 +19,13 @@ Result<Key> read_key(const std::filesystem::path& file) {
         return bad_option(fmt::format("{} is incomplete", file.string()),
                           "use the file that anel key new created for this client");
     }
-    const auto rights = rights_of(*certificate, file.stem().string());
-    if (!rights) return bad_option(fmt::format("{}: {}", file.string(), rights.error().message()));
-    const auto many = std::find_if(rights->ids.begin(), rights->ids.end(), [](auto& id) { return id.ends_with('*'); });
-    return Key{certificate->public_key, certificate->secret_key, server,
-               many == rights->ids.end() ? rights->ids.front() : *many};
+    // The nodes check the rights, by their own copy.
+    std::string_view ids = certificate->metadata.try_emplace("ids", file.stem().string() + "/*").first->second;
+    auto id = trimmed(take_until(',', ids));
+    while (!id.ends_with('*') && !ids.empty()) {
+        if (const auto next = trimmed(take_until(',', ids)); next.ends_with('*')) id = next;
+    }
+    return Key{certificate->public_key, certificate->secret_key, server, std::string{id}};
 }
 
 std::string fresh_client_id(const Key& key) {

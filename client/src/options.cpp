@@ -23,7 +23,7 @@ Result<Endpoint> parse_address(const std::string& text) {
     const auto port = colon == std::string::npos ? std::nullopt : parse_port(std::string_view{text}.substr(colon + 1));
     auto host = text.substr(0, colon == std::string::npos ? 0 : colon);
     if (host.size() > 2 && host.front() == '[' && host.back() == ']') host = host.substr(1, host.size() - 2);
-    if (!port || host.empty() || host.find_first_of(" \t/") != std::string::npos) {
+    if (!port || host.empty() || host.find_first_of(" \t\r\n/;\"'") != std::string::npos) {
         return bad_option(fmt::format("'{}' is not host:port with a port from 1 to 65535", text));
     }
     return Endpoint{std::move(host), *port};
@@ -32,9 +32,11 @@ Result<Endpoint> parse_address(const std::string& text) {
 static Result<std::vector<std::string>> nodes_in(const std::string& text) {
     std::vector<std::string> nodes;
     for (std::string_view rest = text; !rest.empty();) {
-        if (constexpr std::string_view scheme = "tcp://"; rest.starts_with(scheme)) rest.remove_prefix(scheme.size());
-        const std::string one{take_until(',', rest)};
-        if (one.empty()) continue;
+        auto entry = rest.substr(0, rest.find_first_of(", \t\r\n"));
+        rest.remove_prefix(std::min(entry.size() + 1, rest.size()));
+        if (entry.empty()) continue;
+        if (constexpr std::string_view scheme = "tcp://"; entry.starts_with(scheme)) entry.remove_prefix(scheme.size());
+        const std::string one{entry};
         const auto dots = one.find("..");
         const auto address = ANEL_TRY(parse_address(one.substr(0, dots)));
         auto last = std::optional{address.port};

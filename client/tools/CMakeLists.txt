@@ -1,7 +1,8 @@
 # The commands of `anel` that are only clients. They add their sources to the targets of ring/CMakeLists.txt.
 
 # `anel send`. Its input may be compressed with gzip or zstd.
-target_sources(command_streams PRIVATE send/decompressor.cpp send/line_reader.cpp)
+target_sources(command_streams PRIVATE
+  send/decompressor.cpp send/input_format.cpp send/line_reader.cpp send/text_input.cpp send/unpacked_input.cpp)
 target_sources(commands PRIVATE send/command.cpp send/plain.cpp send/pull.cpp send/pull_guard.cpp send/summary.cpp)
 
 # Optional: `anel send --resume` and `--follow`.
@@ -15,4 +16,4 @@ target_sources(anel-extras PRIVATE send/resume_errors.cpp send/resuming.cpp)
 # Optional: the HTTP gateway.
 target_sources(commands PRIVATE gateway/command.cpp)
 target_sources(extra_streams PRIVATE gateway/body.cpp gateway/receipt.cpp gateway/request.cpp)
-target_sources(anel-extras PRIVATE gateway/gateway.cpp gateway/outbox.cpp gateway/serve.cpp gateway/tokens.cpp)
+target_sources(anel-extras PRIVATE gateway/expander.cpp gateway/gateway.cpp gateway/outbox.cpp gateway/serve.cpp gateway/tokens.cpp)

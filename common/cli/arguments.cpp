@@ -6,12 +6,11 @@
 #include <algorithm>
 #include <boost/program_options/options_description.hpp>
 #include <boost/program_options/parsers.hpp>
-#include <charconv>
-#include <cmath>
 #include <cstdlib>
 #include <map>
 
 #include "common/base/try.hpp"
+#include "common/cli/quantity.hpp"
 #include "common/text/lines.hpp"
 
 namespace anel {
@@ -86,20 +85,33 @@ Result<GivenValues> split_arguments(std::span<const Option> options, std::span<c
     return usage_error(error.what());
 }
 
+Result<void> store_quantity(const std::string& name, const Quantity& quantity, const std::string& text) {
+    const bool is_size = quantity.unit == Quantity::Unit::bytes;
+    const std::chrono::milliseconds unit{quantity.unit == Quantity::Unit::seconds ? 1000 : 1};
+    const auto value = is_size ? parse_bytes(text) : parse_milliseconds(text, unit);
+    if (!value || *value < quantity.least || *value > quantity.most) {
+        const auto text_of = is_size ? bytes_text : milliseconds_text;
+        return invalid_value(name, text,
+                             fmt::format("{} from {} to {}{}", is_size ? "a size" : "a duration",
+                                         text_of(quantity.least), text_of(quantity.most), ambiguity_note(text)));
+    }
+    std::visit(Overloaded{[&](double* seconds) { *seconds = static_cast<double>(*value) / 1000; },
+                          [&](auto* variable) { *variable = *value; }},
+               quantity.variable);
+    return {};
+}
+
 Result<void> store_value(const Option& option, const std::string& text) {
     if (!option.one_of.empty() && std::ranges::count(option.one_of, text) == 0)
         return invalid_value(option.name, text, fmt::format("one of {}", fmt::join(option.one_of, ", ")));
+    if (const auto* quantity = std::get_if<Quantity>(&option.destination))
+        return store_quantity(option.name, *quantity, text);
     std::string_view expected;  // set if the text is invalid
     const auto integer = [&]<class Number>(Number, auto& destination) {
-        if (const auto number = parse_number<Number>(text)) destination = *number;
+        if (const auto number = parse_number<Number>(trimmed(text))) destination = *number;
         else expected = std::is_signed_v<Number> ? "a whole number" : "a whole number, 0 or more";
     };
-    const auto fraction = [&](double* value) {
-        const auto [end, code] = std::from_chars(text.data(), text.data() + text.size(), *value);
-        if (code != std::errc{} || end != text.data() + text.size() || !std::isfinite(*value))
-            expected = "a number such as 2 or 0.5";
-    };
-    std::visit(Overloaded{[](bool* flag) { *flag = true; }, fraction,
+    std::visit(Overloaded{[](bool* flag) { *flag = true; }, [](const Quantity&) {},
                           [&]<std::integral Number>(Number* value) { integer(Number{}, *value); },
                           [&]<class Number>(std::optional<Number>* value) { integer(Number{}, *value); },
                           [&](std::string* value) { *value = text; },
@@ -123,11 +135,12 @@ Result<void> check_combination(const Option& option, const GivenValues& given) {
 }
 
 std::string default_of(const Option& option) {
-    return std::visit(
-        Overloaded{[](std::string* value) { return *value; }, [](double* value) { return fmt::format("{}", *value); },
-                   []<std::integral Number>(Number* value) { return std::to_string(*value); },
-                   [](const auto&) { return std::string{}; }},
-        option.destination);
+    const Overloaded text_of{[](std::string* value) { return *value; }, []<class Number>(Number* value)
+                                 requires std::is_arithmetic_v<Number>
+                             { return fmt::format("{}", *value); },
+                             [](const auto&) { return std::string{}; }};
+    const auto* quantity = std::get_if<Quantity>(&option.destination);
+    return quantity != nullptr ? std::visit(text_of, quantity->variable) : std::visit(text_of, option.destination);
 }
 
 /// The left column of an option's row.

@@ -17,9 +17,29 @@
 
 namespace anel {
 
+/// Receives a size or a duration, in any spelling that quantity.hpp allows.
+struct Quantity {
+    enum class Unit { bytes, milliseconds, seconds };  ///< of the variable, and of a bare number
+    std::variant<std::uint64_t*, std::optional<std::uint64_t>*, double*> variable;
+    Unit unit;
+    std::uint64_t least;  ///< in bytes or milliseconds, like `most`
+    std::uint64_t most;
+};
+inline constexpr std::uint64_t day_ms = 86'400'000;
+
+[[nodiscard]] inline Quantity in_bytes(auto* variable, std::uint64_t least, std::uint64_t most) {
+    return {variable, Quantity::Unit::bytes, least, most};
+}
+[[nodiscard]] inline Quantity in_milliseconds(auto* variable, std::uint64_t least, std::uint64_t most = day_ms) {
+    return {variable, Quantity::Unit::milliseconds, least, most};
+}
+[[nodiscard]] inline Quantity in_seconds(double* variable, std::uint64_t least_ms, std::uint64_t most_ms = day_ms) {
+    return {variable, Quantity::Unit::seconds, least_ms, most_ms};
+}
+
 /// The variable that receives an option's value. Use a bool for a flag, and a vector for a repeatable option. A
 /// std::optional stays empty if the option is not given.
-using Destination = std::variant<bool*, std::string*, std::vector<std::string>*, int*, double*, std::uint64_t*,
+using Destination = std::variant<bool*, std::string*, std::vector<std::string>*, int*, Quantity, std::uint64_t*,
                                  std::optional<std::uint64_t>*, std::optional<std::int64_t>*,
                                  std::optional<std::string>*, std::function<void(const std::string&)>>;
 

@@ -12,13 +12,8 @@ void add_key_option(Command& command, std::string& key_file) {
     command.add("--key", &key_file, "Client key file, created by anel key new", "FILE").variable = "ANEL_KEY";
 }
 
-void add_timeout_option(Command& command, double& seconds, const std::string& help) {
-    command.add("--timeout", &seconds, help, "SECONDS").show_default = true;
-}
-
-Result<int> timeout_ms_of(double seconds) {
-    if (seconds >= 0.001 && seconds <= 86400) return static_cast<int>(seconds * 1000);
-    return invalid_value("--timeout", seconds, "between 0.001 and 86400 seconds");
+void add_timeout_option(Command& command, double& seconds, const std::string& help, std::uint64_t least_ms) {
+    command.add("--timeout", in_seconds(&seconds, least_ms), help, "SECONDS").show_default = true;
 }
 
 }  // namespace anel::command

@@ -1,6 +1,7 @@
 // Describes a subcommand of `anel` as plain data, which drives both the parser and the completion scripts.
 #pragma once
 
+#include <cmath>
 #include <functional>
 #include <string>
 #include <vector>
@@ -50,8 +51,7 @@ void add_nodes_option(Command& command, std::string& nodes);
 /// Adds `--key`. Its default is ANEL_KEY.
 void add_key_option(Command& command, std::string& key_file);
 /// Adds `--timeout`, in seconds. Its default is the current value of `seconds`.
-void add_timeout_option(Command& command, double& seconds, const std::string& help);
-/// Converts a `--timeout` to milliseconds. Fails with `bad_configuration` unless it is between 0.001 and 86400 seconds.
-[[nodiscard]] Result<int> timeout_ms_of(double seconds);
+void add_timeout_option(Command& command, double& seconds, const std::string& help, std::uint64_t least_ms = 1);
+[[nodiscard]] inline int timeout_ms_of(double seconds) { return static_cast<int>(std::lround(seconds * 1000)); }
 
 }  // namespace anel::command

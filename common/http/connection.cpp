@@ -6,6 +6,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
+#include <forward_list>
 #include <map>
 
 #include "common/os/address.hpp"
@@ -206,15 +207,24 @@ private:
 
     void take_headers() {
         const auto& headers = parser_->get();
-        const auto header = [&](const char* name) {
+        const auto first_line = [&](const char* name) {
             const auto found = headers.find(name);
             return found == headers.end() ? std::nullopt : std::optional{view_of(found->value())};
+        };
+        std::forward_list<std::string> lists;
+        const auto header = [&](const char* name) -> std::optional<std::string_view> {
+            if (headers.count(name) < 2) return first_line(name);
+            const auto* separator = boost::beast::iequals(name, "Cookie") ? "; " : ", ";
+            auto& list = lists.emplace_front();
+            for (auto [line, end] = headers.equal_range(name); line != end; ++line)
+                list.append(list.empty() ? "" : separator).append(view_of(line->value()));
+            return list;
         };
         is_head_ = headers.method() == http::verb::head;
         keep_alive_ = all_.options_.keep_alive && parser_->keep_alive();
         auto query = view_of(headers.target());
         const auto path = take_until('?', query);
-        auto route = all_.router_({address_, path, query, header, view_of(headers.method_string())});
+        auto route = all_.router_({address_, path, query, header, view_of(headers.method_string()), first_line});
         user_ = std::move(route.user);
         if (const auto* ready = std::get_if<HttpResponse>(&route.action))
             return parser_->is_done() ? answer(*ready) : refuse(*ready);

@@ -14,9 +14,11 @@ struct HttpRequest {
     std::string address;  ///< the peer's numeric address
     std::string_view path;
     std::string_view query;  ///< what follows the `?`
-    /// Returns the value of the first header with this name (case-insensitive), if any.
+    /// Returns the value of the header with this name (case-insensitive), if any. Several lines are joined into a list.
     std::function<std::optional<std::string_view>(const char* name)> header;
     std::string_view method = "GET";
+    /// Like `header`, but returns only the first line.
+    std::function<std::optional<std::string_view>(const char* name)> first_line = header;
 };
 
 using HttpHeaders = std::vector<std::pair<std::string, std::string>>;

@@ -2,29 +2,17 @@
 
 #include <fcntl.h>
 
-#include <cerrno>
+#include <utility>
 
-#include "common/files/files.hpp"
+#include "common/text/small_file.hpp"
 
 namespace anel {
-namespace {
-
-Result<std::string> read_small_file(const std::string& path) {
-    constexpr std::uint64_t bytes_max = 1024 * 1024;
-    const Descriptor file{::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
-    if (!file.valid()) return io_failure("read " + path, errno);
-    const auto status = ANEL_TRY(status_of(file.get(), path));
-    if (!status.is_regular || status.bytes > bytes_max)
-        return failure(ErrorCode::bad_configuration, path + " must be a regular file of at most 1 MiB");
-    std::string text(status.bytes, '\0');
-    text.resize(ANEL_TRY(read_at(file.get(), std::as_writable_bytes(std::span{text}), 0, path)));
-    return text;
-}
-
-}  // namespace
 
 bool ReloadedFile::reload() {
-    auto text = read_small_file(path_);
+    std::error_code ignored;
+    auto text = std::filesystem::is_other(path_, ignored)
+                    ? failure(ErrorCode::bad_configuration, path_ + " must be a regular file, because it is read again")
+                    : read_small_file(path_, O_NONBLOCK);
     if (!text) text.error().code = ErrorCode::bad_configuration;
     return std::exchange(text_, text) != text;
 }

@@ -4,8 +4,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "common/text/escape.hpp"
+#include "common/text/lines.hpp"
 
 namespace anel {
 
@@ -21,6 +23,27 @@ namespace anel {
         else return std::nullopt;
     }
     return value;
+}
+
+struct UrlParameter {
+    std::string_view text;  ///< `name=value`, as it was written
+    std::string name;
+    std::optional<std::string> value;  ///< nullopt if an escape is invalid
+};
+
+/// Splits and decodes a query. Empty parameters are left out.
+[[nodiscard]] inline std::vector<UrlParameter> parameters_of(std::string_view query,
+                                                             std::string_view separators = "&") {
+    std::vector<UrlParameter> parameters;
+    while (!query.empty()) {
+        const auto text = query.substr(0, query.find_first_of(separators));
+        query.remove_prefix(std::min(text.size() + 1, query.size()));
+        auto value = text;
+        const auto name = take_until('=', value);
+        if (!text.empty())
+            parameters.push_back({text, percent_decoded(name, ' ').value_or(""), percent_decoded(value, ' ')});
+    }
+    return parameters;
 }
 
 }  // namespace anel

@@ -3,24 +3,19 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
-#include <fstream>
 #include <optional>
 
 #include "common/base/assert.hpp"
+#include "common/base/try.hpp"
 #include "common/protocol/limits.hpp"
 #include "common/text/lines.hpp"
+#include "common/text/small_file.hpp"
 
 namespace anel {
 namespace {
 
 constexpr std::size_t key_characters = 40;
 constexpr std::size_t name_characters_max = 40;
-constexpr std::size_t file_bytes_max = 64 * 1024;
-/// The lowest allowed rate limit, in bytes per second. At this rate, a full batch takes five seconds, which stays below
-/// the client libraries' eight-second failover timeout.
-constexpr std::uint64_t rate_min = 50'000;
 constexpr std::string_view letters_and_digits = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
 tl::unexpected<Error> malformed(std::string text) { return failure(ErrorCode::malformed, std::move(text)); }
@@ -99,16 +94,8 @@ Result<Certificate> parse_certificate(std::string_view text) {
     return certificate;
 }
 
-Result<Certificate> read_certificate(const std::filesystem::path& file) {
-    errno = 0;
-    std::ifstream stream{file};
-    std::string text(file_bytes_max, '\0');
-    stream.read(text.data(), static_cast<std::streamsize>(text.size()));
-    if (!stream.is_open() || stream.bad()) {
-        return failure(ErrorCode::io_failed, fmt::format("cannot read {}: {}", file.string(), std::strerror(errno)));
-    }
-    text.resize(static_cast<std::size_t>(stream.gcount()));
-    return parse_certificate(text).map_error([&](Error error) {
+Result<Certificate> read_certificate(const std::filesystem::path& file, int flags) {
+    return parse_certificate(ANEL_TRY(read_small_file(file, flags))).map_error([&](Error error) {
         error.cause = fmt::format("{} is not a key file: {}", file.string(), error.cause);
         return error;
     });

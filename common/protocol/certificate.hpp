@@ -18,6 +18,10 @@
 
 namespace anel {
 
+/// The lowest allowed rate limit, in bytes per second. At this rate, a full batch takes five seconds, which stays below
+/// the client libraries' eight-second failover timeout.
+inline constexpr std::uint64_t rate_min = 50'000;
+
 /// Each 32-byte key is encoded as 40 characters of Z85.
 struct Certificate {
     std::string public_key{};
@@ -33,7 +37,8 @@ struct Certificate {
 [[nodiscard]] Result<Certificate> parse_certificate(std::string_view text);
 /// Reads and parses a key file. Errors include the file name.
 /// Fails with `io_failed` if the file is unreadable, or with `malformed`.
-[[nodiscard]] Result<Certificate> read_certificate(const std::filesystem::path& file);
+/// @param flags  see read_small_file()
+[[nodiscard]] Result<Certificate> read_certificate(const std::filesystem::path& file, int flags = 0);
 /// Serializes a certificate. Metadata values must not contain quotes or newlines.
 [[nodiscard]] std::string text_of(const Certificate& certificate);
 

@@ -12,6 +12,7 @@ inline constexpr std::size_t client_id_bytes_max = 64;
 inline constexpr std::size_t batch_messages_max = 65'535;
 /// Every node accepts messages of this size, whatever its settings.
 inline constexpr std::size_t message_bytes_min = 1024;
+inline constexpr std::size_t message_bytes_max = 32 * 1024 * 1024;  ///< the highest limit that a node can be given
 /// The maximum number of messages that a node adds to one round. A single batch that exceeds this limit is still
 /// accepted. A byte limit alone is not enough, because each message adds overhead to the output.
 inline constexpr std::size_t bid_messages_max = 16'384;

@@ -133,7 +133,9 @@ struct Probe {
 /// at positions where all three match. See Wojciech Muła, "SIMD-friendly algorithms for substring searching", 2016.
 ANEL_AVX2 std::size_t find(std::string_view text, const Needle& needle) {
     const std::string_view wanted = needle.text;
-    if (wanted.empty() || text.size() < wanted.size() + 31) return portable::find(text, needle);
+    constexpr std::size_t needle_bytes_max = 64;  // each false candidate can cost this many comparisons
+    if (wanted.empty() || wanted.size() > needle_bytes_max || text.size() < wanted.size() + 31)
+        return portable::find(text, needle);
     const Probe first{text, needle, needle.probes[0]};
     const Probe second{text, needle, needle.probes[1]};
     const Probe third{text, needle, needle.probes[2]};

@@ -11,6 +11,7 @@
 
 #include "common/base/random_number.hpp"
 #include "common/files/privilege.hpp"
+#include "common/text/small_file.hpp"
 #include "ring/transport/key_pair.hpp"
 
 namespace anel {
@@ -113,11 +114,10 @@ Result<bool> write_key_file(int folder, const std::string& name, std::string_vie
 }
 
 Result<std::string> read_key_file(int folder, const std::string& name) {
+    constexpr std::size_t shared_keys_bytes_max = 64 * small_file_bytes_max;  // that file has the keys of all clients
     const auto fd = ANEL_TRY(open_existing(folder, name, O_RDONLY));
     if (!fd.valid()) return "";
-    std::string text(ANEL_TRY(status_of(fd.get(), name)).bytes, '\0');
-    ANEL_TRY(read_at(fd.get(), std::as_writable_bytes(std::span{text}), 0, name));
-    return text;
+    return read_small_file(fd.get(), name, shared_keys_bytes_max);
 }
 
 Result<Descriptor> open_if_exists(int parent, const char* folder, const std::string& what) {
@@ -137,15 +137,7 @@ Result<std::vector<std::string>> key_names_in(int parent, const char* path, cons
 }
 
 Result<Certificate> read_stored_certificate(const std::filesystem::path& file) {
-    constexpr std::size_t bytes_max = 64 * 1024;
-    const Descriptor fd{open_at(AT_FDCWD, file.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
-    if (!fd.valid()) return io_failure("read " + file.string(), errno);
-    std::string text(bytes_max, '\0');
-    text.resize(ANEL_TRY(read_at(fd.get(), std::as_writable_bytes(std::span{text}), 0, file.string())));
-    return parse_certificate(text).map_error([&](Error error) {
-        error.cause = fmt::format("{} is not a key file: {}", file.string(), error.cause);
-        return error;
-    });
+    return read_certificate(file, O_NONBLOCK);
 }
 
 Result<Folders> open_key_folders(const std::filesystem::path& data) {
@@ -203,7 +195,7 @@ std::optional<Certificate> read_status_certificate(const std::filesystem::path& 
 Result<std::string> http_token(const std::filesystem::path& data, const HttpTokenFile& file) {
     if (std::error_code ignored; std::filesystem::exists(file.secret, ignored)) {
         const auto text = ANEL_TRY(read_key_file(AT_FDCWD, file.secret));
-        const auto token = text.substr(0, text.find_first_of("\r\n"));
+        const auto token = text.substr(0, text.find('\n'));
         // The token must be valid in both a URL and a cookie.
         const auto fits = [](char letter) {
             return std::isalnum(static_cast<unsigned char>(letter)) != 0 || letter == '-' || letter == '_';

@@ -4,6 +4,7 @@
 
 #include "common/hash/crc32c.hpp"
 #include "common/hash/sha256.hpp"
+#include "common/http/url.hpp"
 #include "common/os/address.hpp"
 #include "common/protocol/endpoint.hpp"
 #include "common/text/base64.hpp"
@@ -38,10 +39,9 @@ bool is_for_another_site(const HttpRequest& request) {
 constexpr std::string_view cookie_prefix = "anel_";
 
 bool has_in_query(std::string_view query, const std::string& token) {
-    while (!query.empty()) {
-        if (same_token(take_until('&', query), "token=" + token)) return true;
-    }
-    return false;
+    return std::ranges::any_of(parameters_of(query), [&](const UrlParameter& parameter) {
+        return parameter.name == "token" && same_token(parameter.value.value_or(""), token);
+    });
 }
 
 bool has_as_bearer(const HttpRequest& request, const std::string& token) {
@@ -62,9 +62,8 @@ HttpResponse store_in_cookie(const HttpRequest& request, const std::string& toke
     // The location is relative and the cookie has no `Path`, because a proxy may serve the page under any path.
     const auto page = fmt::format("./{}", path.substr(path.rfind('/') + 1));
     auto location = page;
-    for (auto query = request.query; !query.empty();) {
-        const auto parameter = take_until('&', query);
-        if (!parameter.starts_with("token=")) location.append(location == page ? "?" : "&").append(parameter);
+    for (const auto& parameter : parameters_of(request.query)) {
+        if (parameter.name != "token") location.append(location == page ? "?" : "&").append(parameter.text);
     }
     // Browsers share cookies between all ports of a host, so each token needs a cookie name of its own. Behind a TLS
     // proxy, mark the cookie as Secure so that the browser never sends it over plain HTTP.

@@ -191,10 +191,7 @@ private:
 
 Result<PageQuery> parse_page_query(std::string_view query) {
     PageQuery parsed;
-    while (!query.empty()) {
-        auto parameter = take_until('&', query);
-        const auto name = take_until('=', parameter);
-        const auto value = percent_decoded(parameter, ' ');
+    for (const auto& [text, name, value] : parameters_of(query)) {
         if (!value || !set_parameter(parsed, name, *value)) {
             return failure(ErrorCode::malformed,
                            "the query has an invalid parameter; use text, exclude, sender, phrase, whole_words and "

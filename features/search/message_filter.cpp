@@ -32,16 +32,31 @@ TextPattern::TextPattern(std::string_view text, const FilterOptions& options)
       folds_unicode_{options.ignores_case && longest_plain_part(text) != text},
       needle_{folds_unicode_ ? fold_case(text) : std::string{text}, options.ignores_case},
       verbatim_{longest_plain_part(text), options.ignores_case},
-      in_string_{with_escaped_quotes(verbatim_.text), options.ignores_case} {}
+      in_string_{with_escaped_quotes(verbatim_.text), options.ignores_case} {
+    borders_.assign(2, 0);
+    for (std::size_t at = 1; at < needle_.text.size(); ++at)
+        borders_.push_back(extended(borders_[at], needle_.text[at]));
+}
+
+std::size_t TextPattern::extended(std::size_t matched, char next) const {
+    const auto continues = [&] { return matched < needle_.text.size() && needle_.text[matched] == next; };
+    while (matched > 0 && !continues()) matched = borders_[matched];
+    return continues() ? matched + 1 : 0;
+}
 
 bool TextPattern::any_match(std::string_view text, const auto& stops) const {
     const auto folded = folds_unicode_ ? fold_case(text) : std::string{};
     if (folds_unicode_) text = folded;
-    for (auto at = needle_.find_in(text); at != text.npos; at = needle_.find_in(text, at + 1)) {
-        const auto end = at + needle_.text.size();
-        if ((!whole_words_ || is_whole_word(text, at, end, letters_)) && stops(at, end)) return true;
+    const auto first = needle_.find_in(text);
+    if (first == text.npos) return false;
+    // Searching again after each match would take quadratic time if matches overlap.
+    const auto size = needle_.text.size();
+    for (std::size_t end = first + size, matched = size;; ++end) {
+        const bool is_match = matched == size && (!whole_words_ || is_whole_word(text, end - size, end, letters_));
+        if (is_match && stops(end - size, end)) return true;
+        if (end == text.size()) return false;
+        matched = extended(matched, needle_.ignores_case ? ascii_lower(text[end]) : text[end]);
     }
-    return false;
 }
 
 bool TextPattern::may_be_in(std::string_view output) const {

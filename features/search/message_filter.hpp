@@ -28,6 +28,8 @@ private:
     /// Calls `stops(begin, end)` for each match until it returns true.
     /// @return whether any call returned true
     bool any_match(std::string_view text, const auto& stops) const;
+    /// One step of the Knuth-Morris-Pratt algorithm: returns how many bytes of the needle match after the byte `next`.
+    [[nodiscard]] std::size_t extended(std::size_t matched, char next) const;
 
     bool whole_words_;
     Letters letters_;
@@ -36,6 +38,7 @@ private:
     // The longest run of plain ASCII in the pattern, as it is and as it would appear in a JSON string.
     Needle verbatim_;
     Needle in_string_;
+    std::vector<std::size_t> borders_;  ///< by length: how much of that prefix of the needle is also its proper suffix
 };
 
 /// Not thread-safe. Give each thread its own instance.

@@ -95,7 +95,7 @@ template <class Field>
 Setting bytes(Names names, Range range, Field field, std::string help, string_view zero = {}) {
     const auto set = [range, field, zero](Settings& settings, string_view text) {
         const auto value = parse_bytes(text);
-        if (!value || !(range.has(*value) || (text == "0" && !zero.empty()))) return false;
+        if (!value || !(range.has(*value) || (*value == 0 && !zero.empty()))) return false;
         field(settings) = *value;
         return true;
     };
@@ -251,7 +251,7 @@ const std::vector<Setting>& setting_table() {
                      "Time after which the token is considered lost; other timeouts are derived from it"),
         milliseconds({"silence_ms", "ANEL_SILENCE_MS"}, {0, 600'000}, at(node, &NodeConfig::timing, &Timing::silence),
                      "How long to wait for an unresponsive node; never less than the token timeout"),
-        bytes({"message_bytes", "ANEL_MESSAGE_BYTES"}, {limits::message_bytes_min, 32 * mib},
+        bytes({"message_bytes", "ANEL_MESSAGE_BYTES"}, {limits::message_bytes_min, limits::message_bytes_max},
               at(node, &NodeConfig::client_limits, &limits::ClientLimits::message_bytes), "Maximum message size"),
         bytes({"memory_bytes", "ANEL_MEMORY_BYTES"}, {128 * mib, 64 * gib}, at(&S::memory_bytes),
               "Memory limit, which also limits the number of clients; the default is capped by the container's or "

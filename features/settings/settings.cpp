@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "common/base/try.hpp"
+#include "common/cli/quantity.hpp"
 #include "features/settings/memory.hpp"
 
 namespace anel {
@@ -64,8 +65,8 @@ Result<Settings> resolve_settings(const std::vector<Source>& sources, Settings s
             if (value == source.values.end()) continue;
             if (!setting.set(settings, value->second)) {
                 const auto shown = setting.name == "ledger" ? hide_passwords(value->second) : value->second;
-                return wrong(fmt::format("invalid {} '{}' (from {}): must be {}", setting.name, shown, source.name,
-                                         setting.allowed));
+                return wrong(fmt::format("invalid {} '{}' (from {}): must be {}{}", setting.name, shown, source.name,
+                                         setting.allowed, ambiguity_note(shown)));
             }
             settings.given.insert(setting.name);
             break;

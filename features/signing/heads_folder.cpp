@@ -1,13 +1,9 @@
 #include "features/signing/heads_folder.hpp"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
-#include <cerrno>
-#include <cstring>
 
 #include "common/text/lines.hpp"
 
@@ -30,17 +26,9 @@ Result<std::string> read_plain(const std::filesystem::path& path) {
 
 Result<std::string> read_whole(const std::filesystem::path& path, std::size_t bytes_max) {
     // /dev/stdin cannot be opened if it is a socket, or a pipe that another user created.
-    const Descriptor fd{path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
-    if (!fd.valid()) return bad_file(path, std::strerror(errno));
-    std::string text;
-    std::array<char, 4096> part{};
-    while (text.size() <= bytes_max) {
-        const auto got = ::read(fd.get(), part.data(), part.size());  // pread() would fail on a pipe
-        if (got < 0) return bad_file(path, std::strerror(errno));
-        if (got == 0) return text;
-        text.append(part.data(), static_cast<std::size_t>(got));
-    }
-    return bad_file(path, fmt::format("it is larger than {} bytes", bytes_max));
+    auto text = path == "-" ? read_small_file(STDIN_FILENO, "-", bytes_max) : read_small_file(path, 0, bytes_max);
+    if (!text) text.error().code = ErrorCode::bad_configuration;
+    return text;
 }
 
 Result<std::vector<std::filesystem::path>> list_heads(const std::filesystem::path& folder) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/files/durable_file.hpp"
+#include "common/text/small_file.hpp"
 #include "features/signing/head.hpp"
 
 namespace anel::signing {
@@ -16,10 +17,8 @@ inline constexpr const char* signer_state_name = "signer.state";
 inline constexpr const char* head_extension = ".head";
 inline constexpr const char* frontier_extension = ".frontier";
 inline constexpr const char* proof_extension = ".proof";
-/// The size limit for heads, frontiers, keys and the signer's state. It leaves room for witness signatures.
-inline constexpr std::size_t small_file_bytes_max = 128 * 1024;
 
-/// Reads a whole file, or standard input for "-". Fails with `bad_configuration` if it is unreadable or too large.
+/// Like read_small_file(), with "-" for standard input. Fails with `bad_configuration` if it is unreadable or too large.
 [[nodiscard]] Result<std::string> read_whole(const std::filesystem::path& path,
                                              std::size_t bytes_max = small_file_bytes_max);
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from dataclasses import dataclass, fields
 from typing import Iterable, NamedTuple
 
@@ -107,17 +108,15 @@ def parse_address(text: str) -> Address:
     if len(host) > 2 and host[0] == "[" and host[-1] == "]":
         host = host[1:-1]
     port = _port(digits)
-    if port is None or not host or any(one in host for one in " \t/"):
+    if port is None or not host or any(one in host for one in " \t\r\n/;\"'"):
         raise ValueError(f"'{text}' is not host:port with a port from 1 to 65535")
     return Address(host, port)
 
 
 def parse_nodes(nodes: str | Iterable[str]) -> list[Address]:
-    """Parses a list or a comma-separated string of addresses, expanding port ranges such as "host:5001..5005"."""
+    """Parses a list or a string of addresses with commas or blank space between them, expanding port ranges such as "host:5001..5005"."""
     addresses: list[Address] = []
-    for one in nodes.split(",") if isinstance(nodes, str) else nodes:
-        if not one:
-            continue
+    for one in re.findall(r"[^, \t\r\n]+", nodes if isinstance(nodes, str) else ",".join(nodes)):
         begin, dots, end = one.removeprefix("tcp://").partition("..")
         first = parse_address(begin)
         last = _port(end) if dots else first.port

@@ -2,12 +2,16 @@
 
 #include <fmt/format.h>
 
+#include <nlohmann/json.hpp>
+
+#include "client/tools/send/input_format.hpp"
 #include "common/base/random_number.hpp"
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
 #include "common/hash/sha256.hpp"
 #include "common/protocol/limits.hpp"
 #include "common/text/base64.hpp"
+#include "common/text/encoding.hpp"
 #include "common/text/escape.hpp"
 #include "common/text/json/json_payload.hpp"
 #include "common/text/json/json_scanner.hpp"
@@ -20,6 +24,8 @@ namespace {
 /// Parse leniently, so that a user cannot evade an audit log by crafting an event that we reject. Go's encoding/json
 /// allows 10,000 levels of nesting, JavaScript writes lone surrogates, and Python writes NaN.
 constexpr JsonScanner::Rules element_rules{.depth_max = 10'100, .is_lenient = true};
+
+constexpr std::size_t request_events_min = 1U << 20U;  ///< a request may always have this many events
 
 // These decide where a body's parts end. If they changed, a retry after an upgrade could skip or repeat events.
 constexpr int wrapped_depth_max = 100;  // a deeper event is wrapped as a string, which is longer
@@ -46,7 +52,8 @@ void append_compact_line(std::string& lines, std::string_view value) {
 
 tl::unexpected<Error> invalid_json(const JsonScanner& json) {
     return failure(ErrorCode::malformed,
-                   fmt::format("the body is not valid JSON: error after {}", plural(json.offset(), "byte")));
+                   fmt::format("the body is not valid JSON, or is nested more than {} levels deep: error after {}",
+                               element_rules.depth_max, plural(json.offset(), "byte")));
 }
 
 /// @return one line per element
@@ -63,6 +70,12 @@ Result<std::string> take_array(JsonScanner& json, const std::string& what) {
     return elements;
 }
 
+/// @param written  the inside of a JSON string
+bool is_spelling_of(const std::string& name, std::string_view written) {
+    if (written.find('\\') == written.npos) return written == name;
+    return nlohmann::json::parse(fmt::format(R"("{}")", written), nullptr, false) == name;
+}
+
 Result<std::string> take_array_member(JsonScanner& json, const std::string& key) {
     const auto no_member =
         failure(ErrorCode::malformed, fmt::format("the body is not a JSON object with the key \"{}\"", printable(key)));
@@ -71,8 +84,9 @@ Result<std::string> take_array_member(JsonScanner& json, const std::string& key)
     std::optional<std::string> elements;
     do {
         const auto name = json.take_key();
-        if (name == key && elements) return failure(ErrorCode::malformed, "the body has " + what + " twice");
-        if (name == key) elements = ANEL_TRY(take_array(json, "the value of " + what));
+        const bool is_key = name && is_spelling_of(key, *name);
+        if (is_key && elements) return failure(ErrorCode::malformed, "the body has " + what + " twice");
+        if (is_key) elements = ANEL_TRY(take_array(json, "the value of " + what));
         else if (!name || !json.take_value()) return invalid_json(json);
     } while (json.take_mark(','));
     if (!json.take_mark('}')) return invalid_json(json);
@@ -108,26 +122,48 @@ Result<Body> Body::parse(std::string body, BodyFormat format, std::size_t bytes_
     }
     Body parsed;
     parsed.set_key(body, format, sender);
-    if (body.empty()) body = with_headers(std::exchange(format.headers, {}), {});
-    if (format.split == BodyFormat::Split::array) {
-        JsonScanner json{body, element_rules};
-        parsed.text_ =
-            ANEL_TRY(format.key.empty() ? take_array(json, "the body") : take_array_member(json, format.key));
-        if (!json.is_at_end()) return invalid_json(json);
-        for (std::string_view rest = parsed.text_; !rest.empty();) {
-            if (!is_utf8(take_until('\n', rest))) ++parsed.irregular_.invalid_utf8;
-        }
-    } else {
-        parsed.text_ = std::move(body);
+    if (body.empty()) {
+        body = with_headers(std::exchange(format.headers, {}), {});
+        format.first_lines.clear();
     }
-    // Limit the total size of the stored headers. They are repeated for each event, so one small request could
-    // otherwise fill the disk.
-    if (format.split != BodyFormat::Split::message && !format.headers.empty() &&
-        static_cast<std::size_t>(std::ranges::count(parsed.text_, '\n')) * format.headers.size() > 16 * bytes_max)
-        return failure(ErrorCode::too_large,
-                       fmt::format("the stored headers must not exceed {} bytes", 16 * bytes_max));
+    if (format.split == BodyFormat::Split::message) parsed.text_ = std::move(body);
+    else ANEL_TRY(parsed.set_text(std::move(body), format, bytes_max));
     parsed.format_ = std::move(format);
     return parsed;
+}
+
+Result<void> Body::set_text(std::string body, const BodyFormat& format, std::size_t bytes_max) {
+    if (const auto found = format_of(body)) {
+        const bool has_codec = found->kind == InputFormat::Kind::gzip || found->kind == InputFormat::Kind::zstd;
+        if (has_codec && !format.compression) {
+            return failure(ErrorCode::unsupported, fmt::format("the body is compressed with {}", found->name),
+                           fmt::format("add the header Content-Encoding: {}", found->name));
+        }
+        if (found->kind != InputFormat::Kind::utf16) ANEL_TRY(check_is_text(body, "the body"));
+    }
+    text_ = ANEL_TRY(as_utf8(std::move(body), "the body"));
+    if (without_utf8_mark(text_).empty()) return failure(ErrorCode::malformed, "the body is empty");
+    if (format.split == BodyFormat::Split::array) {
+        JsonScanner json{without_utf8_mark(text_), element_rules};
+        auto elements =
+            ANEL_TRY(format.key.empty() ? take_array(json, "the body") : take_array_member(json, format.key));
+        if (!json.is_at_end()) return invalid_json(json);
+        text_ = std::move(elements);
+    }
+    // Each event is stored with its own fields and headers, so one small request could otherwise fill the disk.
+    const auto events = static_cast<std::size_t>(std::ranges::count(text_, '\n')) + (text_.ends_with('\n') ? 0 : 1);
+    if (const auto most = std::max(request_events_min, bytes_max / 64); events > most) {
+        return failure(ErrorCode::too_large, fmt::format("the body has {} events; the limit is {}", events, most),
+                       "send them in several requests");
+    }
+    if (events * format.headers.size() > 16 * bytes_max) {
+        return failure(ErrorCode::too_large,
+                       fmt::format("the stored headers must not exceed {} bytes", 16 * bytes_max));
+    }
+    for (std::string_view rest = is_utf8(text_) ? "" : std::string_view{text_}; !rest.empty();) {
+        if (!is_utf8(take_until('\n', rest))) ++irregular_.invalid_utf8;
+    }
+    return {};
 }
 
 void Body::set_key(std::string_view body, const BodyFormat& format, std::string_view sender) {
@@ -137,9 +173,9 @@ void Body::set_key(std::string_view body, const BodyFormat& format, std::string_
         // The stored headers are left out, because webhooks change some of them in a redelivery.
         fingerprint_ = hash_bytes(sha256({body}));
     } else {
-        const auto sizes = fmt::format("{} {}\n", format.key.size(), format.headers.size());
+        const auto sizes = fmt::format("{} {}\n", format.key.size(), format.first_lines.size());
         fingerprint_ = format.split == BodyFormat::Split::lines ? "lines" : "array";
-        fingerprint_ += hash_bytes(sha256({sizes, format.key, format.headers, body}));
+        fingerprint_ += hash_bytes(sha256({sizes, format.key, format.first_lines, body}));
     }
     key_ = source.has_body ? source.headers + "\nbody " + fingerprint_ : source.headers;
     link_seed_ = fmt::format("{}\n{}{}", sender, key_, fingerprint_);
@@ -149,27 +185,41 @@ Result<Body::Batch> Body::take(std::size_t message_bytes) {
     const bool is_single = format_.split == BodyFormat::Split::message;
     Batch batch;
     if (long_.has_more()) {
-        long_.taken = add_pieces(batch, long_.text, long_.taken, message_bytes);
+        long_.taken = add_pieces(batch, long_.text, long_.trim, long_.taken, message_bytes);
         return batch;
     }
     long_ = {};
     for (std::size_t events = 0, bytes = 0; taken_ < text_.size() && events < part_events_max; ++events) {
         auto rest = std::string_view{text_}.substr(taken_);
-        auto event = is_single ? std::exchange(rest, {}) : take_until('\n', rest);
-        if (!format_.headers.empty()) event = batch.wrapped.emplace_front(with_headers(format_.headers, event));
+        auto raw = is_single ? std::exchange(rest, {}) : take_until('\n', rest);
+        Trim trim;
+        if (format_.split == BodyFormat::Split::lines) {
+            trim = {taken_ == 0 ? raw.size() - without_utf8_mark(raw).size() : 0,
+                    taken_ + raw.size() < text_.size() && raw.ends_with('\r') ? 1U : 0U};
+        }
+        auto event = raw.substr(trim.front, raw.size() - trim.front - trim.back);
+        if (!format_.headers.empty()) {
+            const bool is_same = event.size() == raw.size() && format_.headers == format_.first_lines;
+            event = batch.wrapped.emplace_front(with_headers(format_.headers, event));
+            raw = is_same ? event : batch.wrapped.emplace_front(with_headers(format_.first_lines, raw));
+            trim = {};
+        }
         if (event.size() > message_bytes && is_single) {
             return failure(ErrorCode::too_large, fmt::format("the message has {} bytes; the ring's limit is {}",
                                                              event.size(), message_bytes));
         }
-        bytes += event.size();
+        bytes += raw.size();
         if (events > 0 && bytes > part_bytes_max) break;
         taken_ = text_.size() - rest.size();
         if (event.size() > message_bytes) ++irregular_.oversized;
         const bool is_whole = event.size() <= message_bytes && !imitates_piece(event);
+        const bool is_long = raw.size() > part_bytes_max;
         if (is_whole) batch.messages.push_back(event);
-        else add_pieces(batch, event, 0, message_bytes);
-        if (event.size() <= part_bytes_max) continue;
-        long_ = {std::string{event}, next_piece(event, part_bytes_max).size(), is_whole};
+        else if (is_long) add_pieces(batch, raw, trim, 0, message_bytes);
+        else
+            for (std::size_t from = 0; from < event.size();) from = add_pieces(batch, event, {}, from, message_bytes);
+        if (!is_long) continue;
+        long_ = {std::string{raw}, next_piece(raw, part_bytes_max).size(), is_whole, trim};
         break;
     }
     return batch;
@@ -178,7 +228,8 @@ Result<Body::Batch> Body::take(std::size_t message_bytes) {
 /// A batch that does not finish its event always has at least two pieces.
 void Body::stored_as(std::uint64_t messages) { long_.is_whole = messages == 1; }
 
-std::size_t Body::add_pieces(Batch& batch, std::string_view event, std::size_t from, std::size_t message_bytes) {
+std::size_t Body::add_pieces(Batch& batch, std::string_view event, Trim trim, std::size_t from,
+                             std::size_t message_bytes) {
     if (link_seed_.empty()) link_seed_ = std::to_string(random_number());
     const auto link_at = [&](std::size_t offset) -> PieceLink {
         if (offset == 0 || offset == event.size()) return std::nullopt;
@@ -187,7 +238,9 @@ std::size_t Body::add_pieces(Batch& batch, std::string_view event, std::size_t f
     for (auto rest = next_piece(event.substr(from), part_bytes_max); !rest.empty();) {
         const auto piece = next_piece(rest, std::min(message_bytes - piece_mark_bytes_max, piece_text_bytes_max));
         auto& message = batch.wrapped.emplace_front(piece_mark(link_at(from), link_at(from + piece.size())));
-        batch.messages.emplace_back(message.append(piece));
+        auto kept = piece.substr(from == 0 ? trim.front : 0);
+        if (from + piece.size() == event.size()) kept.remove_suffix(trim.back);
+        batch.messages.emplace_back(message.append(kept));
         rest.remove_prefix(piece.size());
         from += piece.size();
     }

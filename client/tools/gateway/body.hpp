@@ -23,13 +23,14 @@ struct KeySource {
 struct BodyFormat {
     enum class Split {
         message,  ///< the body is one event, byte for byte
-        lines,    ///< each line is an event, even if empty; the final line feed is optional
+        lines,    ///< each line of the text is an event, even if empty; the last line ending is optional
         array,    ///< each element of a JSON array is an event, with whitespace removed
     };
     Split split = Split::message;
     std::string key{};  ///< if set, the body is an object, and this member contains the array
     std::optional<Compression> compression{};
-    std::string headers{};  ///< an optional JSON object to store with each event
+    std::string headers{};              ///< an optional JSON object to store with each event
+    std::string first_lines = headers;  ///< like `headers`, but with only the first line of each
     KeySource key_source{};
     bool may_be_empty = false;  ///< whether an empty body is an event that consists of `headers` alone
 };
@@ -37,20 +38,22 @@ struct BodyFormat {
 /// A request body. Its messages are returned in batches, so that memory use does not grow with the message count.
 ///
 /// With an idempotency key, each batch is stored as one part. Where the batches end depends only on the request, never
-/// on a setting, so a retry through any gateway skips exactly the parts that are stored.
+/// on a setting, so a retry through any gateway skips exactly the parts that are stored. Both they and the
+/// fingerprint go by the raw event, which still has its CR and byte order mark, and by the first line of each header.
+/// That is how every release has computed them.
 class Body {
 public:
     /// How many events could not be stored as one well-formed message each.
     struct Irregular {
         std::uint64_t oversized = 0;     ///< split into pieces by take()
-        std::uint64_t invalid_utf8 = 0;  ///< array elements with invalid UTF-8, which are stored unchanged
+        std::uint64_t invalid_utf8 = 0;  ///< lines and elements with invalid UTF-8, which are stored unchanged
     };
     struct Batch {
         std::vector<std::string_view> messages;  ///< views into the Body or `wrapped`
         std::forward_list<std::string> wrapped;  ///< events with their headers, and pieces with their marks
     };
 
-    /// Fails with `malformed` or `too_large`, and a one-line message for the sender.
+    /// Fails with `malformed`, `too_large` or `unsupported`, and a one-line message for the sender.
     /// @param bytes_max  the size limit after decompression
     /// @param sender  the name that the idempotency key belongs to
     [[nodiscard]] static Result<Body> parse(std::string body, BodyFormat format, std::size_t bytes_max,
@@ -71,16 +74,25 @@ public:
     [[nodiscard]] const Irregular& irregular() const { return irregular_; }
 
 private:
+    /// How many bytes at each end of a raw event are not stored.
+    struct Trim {
+        std::size_t front = 0;
+        std::size_t back = 0;
+    };
     /// An event that is longer than a batch.
     struct LongEvent {
         std::string text{};
         std::size_t taken = 0;  ///< the bytes that the batches so far cover, if it is stored in pieces
         bool is_whole = false;
+        Trim trim{};
         [[nodiscard]] bool has_more() const { return !is_whole && taken < text.size(); }
     };
     void set_key(std::string_view body, const BodyFormat& format, std::string_view sender);
+    /// Checks and converts the text of a body that is split.
+    [[nodiscard]] Result<void> set_text(std::string body, const BodyFormat& format, std::size_t bytes_max);
     /// Adds as much of the event, starting at byte `from`, as belongs in one batch. Returns where that ends.
-    std::size_t add_pieces(Batch& batch, std::string_view event, std::size_t from, std::size_t message_bytes);
+    std::size_t add_pieces(Batch& batch, std::string_view event, Trim trim, std::size_t from,
+                           std::size_t message_bytes);
 
     BodyFormat format_;
     std::string key_;

@@ -20,7 +20,9 @@ Command gateway_command(FindNodes find_nodes, const Run<GatewayArguments>& run) 
         .excludes = {"--tokens"};
     command.add("--tls-cert", &given->tls_cert, "Serve HTTPS with this certificate chain (PEM)", "FILE");
     command.add("--tls-key", &given->tls_key, "The certificate's private key (PEM)", "FILE");
-    command.add("--body-bytes", &given->body_bytes, "Maximum request body size, before and after decompression", "SIZE")
+    command
+        .add("--body-bytes", in_bytes(&given->body_bytes, 1024, 1U << 30U),
+             "Maximum request body size, before and after decompression", "SIZE")
         .show_default = true;
     add_nodes_option(command, given->nodes);
     add_key_option(command, given->key_file);

@@ -16,7 +16,7 @@ struct GatewayArguments {
     bool allow_anonymous = false;
     std::string tls_cert;
     std::string tls_key;
-    std::string body_bytes = "64MiB";
+    std::uint64_t body_bytes = 64 << 20;
     std::string nodes;
     FindNodes find_nodes = nullptr;
     std::string key_file;

@@ -28,6 +28,12 @@ constexpr std::size_t uploads_bytes_min = std::size_t{128} << 20U;
 /// The sender name used in logs and metrics for a POST without a valid token. No token can have this name.
 constexpr const char* unknown_sender = "(unknown)";
 
+HttpResponse refusal_of(const Error& error) {
+    if (error.code == ErrorCode::try_again) return retry_later(error.message());
+    const int status = error.code == ErrorCode::too_large ? 413 : error.code == ErrorCode::unsupported ? 415 : 400;
+    return plain_answer(status, error.message());
+}
+
 }  // namespace
 
 Result<void> Gateway::start(GatewayOptions options) {
@@ -50,6 +56,7 @@ Result<void> Gateway::start(GatewayOptions options) {
     tokens_ = std::move(options.tokens);
     server_ = ANEL_TRY(HttpServer::listen(listening_hosts(options.bind), options.port, std::move(http),
                                           std::bind_front(&Gateway::route, this)));
+    expander_.emplace(*server_, Expander::Limits{body_bytes_, std::max<std::size_t>(connections / 8, 1)});
     // Reserve 20% of the connections for health checks and retries.
     outbox_.emplace(
         *server_, std::move(options.client),
@@ -94,10 +101,10 @@ HttpRoute Gateway::route(const HttpRequest& request) {
         return {retry_later("too many requests are waiting for the ring"), name};
     HttpHandler submit = [this, name, format, wants_all = wants_all_sequences(request)](
                              std::string text, std::shared_ptr<HttpExchange> exchange) {
-        auto body = Body::parse(std::move(text), *format, body_bytes_, name);
-        if (body)
-            return outbox_->submit({name, tokens_ ? name : "", std::move(*body)}, {std::move(exchange), wants_all});
-        exchange->answer(plain_answer(body.error().code == ErrorCode::too_large ? 413 : 400, body.error().message()));
+        expander_->parse(name, std::move(text), *format, [this, name, wants_all, exchange](Result<Body> body) {
+            if (body) outbox_->submit({name, tokens_ ? name : "", std::move(*body)}, {exchange, wants_all});
+            else exchange->answer(refusal_of(body.error()));
+        });
     };
     return {std::move(submit), name};
 }
@@ -114,7 +121,9 @@ HttpResponse Gateway::page(const HttpRequest& request) {
 
 /// Returns whether to start receiving a large body. We stop well before the outbox is full, to leave room for uploads
 /// in progress and for small requests.
-bool Gateway::accepts_upload() const { return outbox_->held_bytes() + body_bytes_ <= uploads_bytes_ / 2; }
+bool Gateway::accepts_upload() const {
+    return outbox_->held_bytes() + expander_->held_bytes() + body_bytes_ <= uploads_bytes_ / 2;
+}
 
 /// Returns the name of the request's token, or an error response.
 tl::expected<std::string, HttpResponse> Gateway::sender_of(const HttpRequest& request) {
@@ -149,7 +158,8 @@ HttpResponse Gateway::metrics() {
     for (const auto& [sender, counters] : senders_) sample(counters.messages, {{"sender", sender}});
     family("oversized_events_total", MetricType::Counter, "Lines and elements that were stored in pieces");
     for (const auto& [sender, counters] : senders_) sample(counters.irregular.oversized, {{"sender", sender}});
-    family("invalid_utf8_events_total", MetricType::Counter, "Elements that were stored although they are not UTF-8");
+    family("invalid_utf8_events_total", MetricType::Counter,
+           "Lines and elements that were stored although they are not UTF-8");
     for (const auto& [sender, counters] : senders_) sample(counters.irregular.invalid_utf8, {{"sender", sender}});
     family("refused_requests_total", MetricType::Counter, "Requests to store messages that did not get a 200");
     for (const auto& [sender, counters] : senders_) {
@@ -193,7 +203,8 @@ void Gateway::count_stored(const PostedRequest& request, std::uint64_t messages)
     counters.messages += messages;
     const auto& irregular = request.body.irregular();
     count(counters.irregular.oversized, irregular.oversized, "longer than ANEL_MESSAGE_BYTES; stored in pieces");
-    count(counters.irregular.invalid_utf8, irregular.invalid_utf8, "with invalid UTF-8; stored unchanged");
+    count(counters.irregular.invalid_utf8, irregular.invalid_utf8,
+          "with invalid UTF-8; stored unchanged, so a search will not find accented letters");
 }
 
 void Gateway::count_failed_handshake(const std::string& address, const std::string& why) {

@@ -1,6 +1,7 @@
 // The gateway's routing, authentication and metrics.
 #pragma once
 
+#include "client/tools/gateway/expander.hpp"
 #include "client/tools/gateway/outbox.hpp"
 #include "client/tools/gateway/tokens.hpp"
 
@@ -44,7 +45,8 @@ private:
     std::size_t uploads_bytes_ = 0;  ///< the memory limit for all bodies being received
     std::optional<Tokens> tokens_;
     std::unique_ptr<HttpServer> server_;
-    std::optional<Outbox> outbox_;          ///< declared after the server because it holds the server's connections
+    std::optional<Outbox> outbox_;  ///< declared after the server because it holds the server's connections
+    std::optional<Expander> expander_;
     std::map<int, std::uint64_t> answers_;  ///< response counts by HTTP status
     std::map<std::string, SenderCounters> senders_;
     std::uint64_t failed_handshakes_ = 0;

@@ -24,13 +24,12 @@ constexpr const char* opentelemetry_hint =
 std::set<std::string> query_values(const HttpRequest& request, std::string_view name) {
     auto in_path = request.path;
     take_until(';', in_path);
-    auto query = ascii_lower(fmt::format("{}&{}", in_path, request.query));
-    for (std::size_t at = 0; (at = query.find("%2c", at)) != query.npos;) query.replace(at, 3, 1, ',');
+    const auto query = fmt::format("{};{}", in_path, request.query);
     std::set<std::string> values;
-    for (std::string_view rest = query; !rest.empty();) {
-        auto parameter = take_until('&', rest);
-        if (take_until('=', parameter) != name) continue;
-        while (!parameter.empty()) values.emplace(take_until(',', parameter));
+    for (const auto& parameter : parameters_of(query, ";&")) {
+        if (ascii_lower(parameter.name) != name) continue;
+        const auto list = ascii_lower(parameter.value.value_or(std::string{parameter.text}));
+        for (std::string_view rest = list; !rest.empty();) values.emplace(trimmed(take_until(',', rest)));
     }
     return values;
 }
@@ -45,15 +44,15 @@ bool names_credential(std::string_view header) {
 
 /// Returns a JSON object with the request headers listed in the URL's `headers` parameter, or an empty string if none
 /// are listed.
-std::string headers_to_store(const HttpRequest& request) {
+std::string headers_to_store(const HttpRequest& request, const decltype(HttpRequest::header)& header) {
     const auto names = query_values(request, "headers");
     if (names.empty()) return {};
     const auto token = token_of(request);
     std::string json = "{";
     for (const auto& name : names) {
-        const auto value = request.header(name.c_str());
+        const auto value = header(name.c_str());
         if (!value) continue;
-        const bool is_secret = names_credential(name) || value == request.header("Authorization") ||
+        const bool is_secret = names_credential(name) || value == header("Authorization") ||
                                (!token.empty() && value->find(token) != value->npos);
         if (json.size() > 1) json += ',';
         append_json_member(json, name, is_secret ? "(redacted)" : *value);
@@ -69,7 +68,7 @@ KeySource key_source_of(const HttpRequest& request) {
     if (!is_named) names = standard;
     KeySource source{.has_body = names.erase("body") > 0};
     for (const auto& name : names) {
-        auto value = request.header(name.c_str()).value_or("");
+        auto value = request.first_line(name.c_str()).value_or("");
         if (value.size() >= 2 && value.starts_with('"') && value.ends_with('"'))
             value = value.substr(1, value.size() - 2);
         if (value.empty()) return is_named ? KeySource{.missing_header = name} : KeySource{};
@@ -100,7 +99,7 @@ std::optional<BodyFormat> format_of_path(std::string_view path) {
 }  // namespace
 
 std::string token_of(const HttpRequest& request) {
-    auto credentials = request.header("Authorization").value_or("");
+    auto credentials = request.first_line("Authorization").value_or("");
     const auto scheme = ascii_lower(take_until(' ', credentials));
     if (scheme == "bearer") return std::string{trimmed(credentials)};
     std::string decoded;
@@ -127,12 +126,17 @@ tl::expected<BodyFormat, HttpResponse> body_format_of(const HttpRequest& request
     if (format->split != BodyFormat::Split::message &&
         (type.find("protobuf") != type.npos || type.starts_with("application/grpc")))
         return refusal(415, std::string{"Protobuf bodies cannot be split into messages; "} + opentelemetry_hint);
+    if (format->split != BodyFormat::Split::message && type.starts_with("multipart/"))
+        return refusal(415,
+                       "a form upload (multipart) cannot be split into messages; post the file itself, as curl "
+                       "--data-binary @FILE does");
     const auto encoding = ascii_lower(request.header("Content-Encoding").value_or(""));
     if (encoding == "gzip" || encoding == "x-gzip") format->compression = Compression::gzip;
     else if (encoding == "zstd") format->compression = Compression::zstd;
     else if (!encoding.empty() && encoding != "identity")
         return refusal(415, "Content-Encoding must be gzip or zstd", {{"Accept-Encoding", "gzip, zstd"}});
-    format->headers = headers_to_store(request);
+    format->headers = headers_to_store(request, request.header);
+    format->first_lines = headers_to_store(request, request.first_line);
     format->may_be_empty = !format->headers.empty() && may_lack_data(request);
     format->key_source = key_source_of(request);
     return std::move(*format);

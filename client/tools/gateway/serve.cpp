@@ -10,7 +10,6 @@
 #include "client/tools/gateway/gateway.hpp"
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
-#include "common/cli/quantity.hpp"
 #include "common/os/address.hpp"
 #include "common/os/log.hpp"
 #include "common/os/systemd.hpp"
@@ -56,9 +55,6 @@ Result<GatewayOptions> gateway_options(const GatewayArguments& given) {
     if (given.bind != "localhost" && given.bind != "*" && !is_numeric_host(given.bind))
         return invalid_value("--bind", given.bind, "localhost, an IP address, or *");
     if (given.port < 1 || given.port > 65'535) return invalid_value("--port", given.port, "between 1 and 65535");
-    const auto body_bytes = parse_bytes(given.body_bytes).value_or(0);
-    if (body_bytes < 1024 || body_bytes > std::uint64_t{1} << 30U)
-        return invalid_value("--body-bytes", given.body_bytes, "between 1KiB and 1GiB");
     if (given.tls_cert.empty() != given.tls_key.empty())
         return client::bad_option("--tls-cert and --tls-key must be used together");
     if (given.tokens.empty() && !given.allow_anonymous)
@@ -67,7 +63,8 @@ Result<GatewayOptions> gateway_options(const GatewayArguments& given) {
     GatewayOptions options{
         .bind = given.bind,
         .port = static_cast<std::uint16_t>(given.port),
-        .http = {.body_bytes_max = body_bytes, .certificate_file = given.tls_cert, .private_key_file = given.tls_key}};
+        .http = {
+            .body_bytes_max = given.body_bytes, .certificate_file = given.tls_cert, .private_key_file = given.tls_key}};
     options.client = ANEL_TRY(given.find_nodes(given.nodes));
     options.client.client_id = ANEL_TRY(client_id_prefix(given.key_file));
     options.client.ephemeral = true;

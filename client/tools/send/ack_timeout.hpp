@@ -10,7 +10,7 @@
 #include <optional>
 #include <utility>
 
-#include "client/tools/send/line_reader.hpp"
+#include "client/tools/send/input_format.hpp"
 #include "client/tools/send/options.hpp"
 
 namespace anel::command {

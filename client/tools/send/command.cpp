@@ -14,8 +14,6 @@ namespace {
 
 Result<int> run_send(const SendOptions& options, const Run<SendOptions>& resume) {
     const auto usage = [](const char* text) { return fail("send", text, exit_usage); };
-    if (!(options.grace_period_s >= 0.1 && options.grace_period_s <= 86400))
-        return usage("--grace-period must be between 0.1 and 86400 seconds");
     if (!options.pull.empty())
         return options.messages.empty() ? send_pulled(options)
                                         : usage("--pull cannot be combined with message arguments");
@@ -63,7 +61,7 @@ void add_resume_options(Command& command, SendOptions& options) {
                 "N|acked");
     command.add("-H", &options.with_filename, "Prefix each message with its file's path and a colon, like grep -H")
         .needs = "--follow";
-    command.add("--grace-period", &options.grace_period_s,
+    command.add("--grace-period", in_seconds(&options.grace_period_s, 100),
                 "Time allowed for --follow or --pull to send the rest after SIGTERM or Ctrl-C (default: 4)", "SECONDS");
     auto& dry_run = command.add("--dry-run", &options.dry_run,
                                 "List the files that --follow would read, in order, with their starting lines");
@@ -99,9 +97,12 @@ Command send_command(FindNodes find_nodes, const Run<SendOptions>& resume) {
                         return status ? *status : fail("send", status.error());
                     }};
     command.add("messages", &options->messages, "Messages to send; - reads lines from standard input", "TEXT");
-    command.add("--file", &options->file, "Send each line of this file, which may be compressed with gzip or zstd",
+    command.add("--file", &options->file,
+                "Send each line of this text file. Like standard input, it may be compressed with gzip or zstd",
                 "FILE");
-    command.add("-z", &options->split_at_nul, "Split the input at NUL instead of newline, to allow multiline messages");
+    command.add(
+        "-z", &options->split_at_nul,
+        "Split the input at NUL instead of newline, and keep all other bytes, to allow multiline and binary messages");
     command.add("--repeat", &options->repeat, "Send the input N times (not with - or a pipe)", "N");
     command.add("--id", &options->id, "Client id, 1 to 64 bytes (default: random)", "ID");
     command.add("--timestamp", &options->timestamp, "Timestamp of each message (default: now, in microseconds)", "T");
@@ -113,7 +114,7 @@ Command send_command(FindNodes find_nodes, const Run<SendOptions>& resume) {
     add_key_option(command, options->key_file);
     command.add("--first-node", &options->first_node, "Index of the node to try first, counting from 0", "N");
     command.add("--stay", &options->stay, "In fast mode, stay at that node instead of switching to the token holder");
-    command.add("--timeout", timeout.get(),
+    command.add("--timeout", in_seconds(timeout.get(), 0, 3650 * day_ms),
                 "Give up after waiting this long for an ack (default: 30, but never while the input is an open pipe)",
                 "SECONDS");
     command.add("--json", &options->json, "Print the summary as one JSON object");

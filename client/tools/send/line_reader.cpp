@@ -2,12 +2,10 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <poll.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdio>
 #include <cstring>
 
 #include "client/tools/send/pieces.hpp"
@@ -15,6 +13,7 @@
 #include "common/cli/console.hpp"
 #include "common/files/files.hpp"
 #include "common/hash/xxh3.hpp"
+#include "common/text/encoding.hpp"
 
 namespace anel::command {
 namespace {
@@ -29,16 +28,24 @@ struct CutText {
     std::size_t bytes = 0;
 };
 
+/// Returns the first line without its ending, as far as it has arrived, and cut off a little beyond `line_bytes`.
+std::string_view first_line(std::string_view text, char separator, std::size_t line_bytes) {
+    const auto next = text.substr(0, line_bytes + 2);
+    const auto line = next.substr(0, next.find(separator));
+    return separator == '\n' ? without_cr(line) : line;
+}
+
 /// Returns the first `most` whole lines. It stops before a line that is too long, and before any but the first that
 /// imitates a piece.
 CutText cut_text(std::string_view text, char separator, std::size_t line_bytes, std::uint64_t most) {
     CutText cut;
     while (cut.messages.size() < most) {
-        const auto next = text.substr(cut.bytes, line_bytes + 1);
-        const auto end = next.find(separator);
-        if (end == next.npos || (cut.bytes > 0 && imitates_piece(next))) break;
-        cut.messages.push_back(next.substr(0, end));
-        cut.bytes += end + 1;
+        const auto line = first_line(text.substr(cut.bytes), separator, line_bytes);
+        if (line.size() > line_bytes || (cut.bytes > 0 && imitates_piece(line))) break;
+        const auto end = text.find(separator, cut.bytes + line.size());
+        if (end == text.npos) break;
+        cut.messages.push_back(line);
+        cut.bytes = end + 1;
     }
     return cut;
 }
@@ -76,15 +83,8 @@ void free_hash(XXH3_state_t* hash) { XXH3_freeState(hash); }
 
 }  // namespace
 
-void print_send_notice(const std::string& text) {
-    std::fputs(fmt::format("anel send: {}\n", printable(text)).c_str(), stderr);
-}
-
-LineReader::LineReader(std::shared_ptr<Descriptor> file, Wanted wanted, std::unique_ptr<Decompressor> archive)
-    : file_{std::move(file)},
-      wanted_{std::move(wanted)},
-      archive_{std::move(archive)},
-      hash_{XXH3_createState(), free_hash} {
+LineReader::LineReader(std::shared_ptr<Descriptor> file, Wanted wanted)
+    : file_{std::move(file)}, wanted_{std::move(wanted)}, hash_{XXH3_createState(), free_hash} {
     ANEL_ASSERT(hash_ != nullptr);
     XXH3_64bits_reset(hash_.get());
     is_file_ = status_at(file_->get(), "").value_or(FileStatus{}).is_regular;
@@ -93,11 +93,18 @@ LineReader::LineReader(std::shared_ptr<Descriptor> file, Wanted wanted, std::uni
     else ::fcntl(file_->get(), F_SETPIPE_SZ, static_cast<int>(batch_bytes_max - 1));
 }
 
+Result<LineReader> LineReader::of_input(std::shared_ptr<Descriptor> file, Wanted wanted) {
+    LineReader reader{std::move(file), std::move(wanted)};
+    reader.stream_ = ANEL_TRY(UnpackedInput::of_input(reader.file_->get(), reader.name(), reader.is_text()));
+    if (reader.is_file_ && !reader.is_archive()) reader.stream_.reset();
+    return reader;
+}
+
 Result<LineReader> LineReader::of_log(std::shared_ptr<Descriptor> file, Wanted wanted) {
     LineReader reader{std::move(file), std::move(wanted)};
     reader.is_log_ = true;
     reader.origin_ = 0;
-    reader.archive_ = ANEL_TRY(Decompressor::open(reader.file_->get(), reader.name()));
+    reader.stream_ = ANEL_TRY(UnpackedInput::of_archive(reader.file_->get(), reader.name()));
     return reader;
 }
 
@@ -130,12 +137,12 @@ Result<bool> LineReader::fill(std::chrono::milliseconds wait) {
         buffer_ = std::move(larger);
         buffer_bytes_ = bytes;
     }
-    return is_file_ && !archive_ ? fill_from_file() : fill_from_stream(wait);
+    return stream_ ? fill_from_stream(wait) : fill_from_file();
 }
 
 void LineReader::release_buffer() {
     std::string{}.swap(prefixed_);
-    if (archive_) return;
+    if (stream_) return;
     text_ = {};
     buffer_.reset();
     buffer_bytes_ = hidden_bytes_ = 0;
@@ -158,7 +165,7 @@ Result<bool> LineReader::fill_without_zeros(std::uint64_t text_bytes) {
         if (hole == text_.npos) return false;
         // A program may be filling a memory-mapped file as we read it. Zeros therefore count as a hole only if data
         // already followed them before this read.
-        const bool is_hole = archive_ || position_.bytes + hole < text_bytes;
+        const bool is_hole = is_archive() || position_.bytes + hole < text_bytes;
         if (is_hole && hole == 0 && position_.bytes < until) {
             consume(std::min(text_.find_first_not_of('\0'), text_.size()), 0);
             continue;
@@ -189,19 +196,9 @@ Result<bool> LineReader::fill_from_file() {
 Result<bool> LineReader::fill_from_stream(std::chrono::milliseconds wait) {
     const auto before = text_.size();
     if (before > 0) std::memmove(buffer_.get(), text_.data(), before);
-    auto filled = before;
-    if (archive_) {
-        filled += ANEL_TRY(archive_->read({buffer_.get() + filled, fill_bytes_ - filled}));
-        at_end_ = filled < fill_bytes_;
-    }
-    for (pollfd readable{file_->get(), POLLIN, 0}; !archive_ && filled < fill_bytes_ && !at_end_;) {
-        if (::poll(&readable, 1, filled == before ? static_cast<int>(wait.count()) : 0) <= 0) break;
-        const auto got = ::read(file_->get(), buffer_.get() + filled, fill_bytes_ - filled);
-        if (got < 0 && (errno == EINTR || errno == EAGAIN)) break;
-        if (got < 0) return io_failure("read " + name(), errno);
-        filled += static_cast<std::size_t>(got);
-        at_end_ = got == 0;
-    }
+    text_ = {buffer_.get(), before};
+    const auto filled = before + ANEL_TRY(stream_->read({buffer_.get() + before, fill_bytes_ - before}, wait));
+    at_end_ = stream_->at_end();
     text_ = {buffer_.get(), filled};
     return filled > before;
 }
@@ -296,11 +293,12 @@ Result<ReadLines> LineReader::give(ReadLines lines, std::size_t bytes, std::uint
     if (lines.messages.empty()) return lines;
     if (is_file_ && origin_ + position_.bytes + bytes > synced_) {
         // The trailing zeros of a memory-mapped log will be overwritten later, so they do not count as synced.
-        synced_ = archive_ ? UINT64_MAX : is_log_ ? text_bytes_ : ANEL_TRY(status_of(file_->get(), name())).bytes;
+        synced_ = is_archive() ? UINT64_MAX : is_log_ ? text_bytes_ : ANEL_TRY(status_of(file_->get(), name())).bytes;
         // Some read-only file systems do not support syncing.
         if (sys::fdatasync(file_->get()) != 0 && errno != EINVAL && errno != EROFS)
             return io_failure("sync " + name(), errno);
     }
+    if (is_text()) warn_unless_utf8(text_.substr(0, bytes), name());
     lines.batch.begin = position_.bytes;
     consume(bytes, whole_lines);
     lines.batch.end = position_;
@@ -318,9 +316,8 @@ bool LineReader::is_after_piece() const {
 }
 
 bool LineReader::needs_mark(std::size_t piece_bytes) const {
-    const auto next = text_.substr(0, piece_bytes + 1);
-    const bool is_long = next.size() > piece_bytes && next.find(wanted_.separator) == next.npos;
-    return is_long || imitates_piece(next) || is_after_piece();
+    const auto line = first_line(text_, wanted_.separator, piece_bytes);
+    return line.size() > piece_bytes || imitates_piece(line) || is_after_piece();
 }
 
 void LineReader::add_prefix(std::string_view prefix, std::vector<std::string_view>& messages) {
@@ -342,28 +339,39 @@ Result<ReadLines> LineReader::give_piece(std::string_view piece, PieceEnd end, s
             fmt::format("{}: line {} exceeds the message size limit and is sent in pieces", name(), long_line_));
     }
     const std::size_t separators = end == PieceEnd::separator ? 1 : 0;
-    auto lines = ANEL_TRY(give({{}, {piece}}, piece.size() + separators, separators));
+    const auto bytes = separators > 0 ? text_.find(wanted_.separator, piece.size()) + 1 : piece.size();
+    auto lines = ANEL_TRY(give({{}, {piece}}, bytes, separators));
     const auto after = end == PieceEnd::inside_line ? PieceLink{position_.hash} : std::nullopt;
     add_prefix(piece_mark(before, after).append(before ? "" : prefix), lines.messages);
     return lines;
 }
 
+/// Checks the start of the input, and skips its byte order mark.
+Result<void> LineReader::begin_text() {
+    if (position_.bytes > 0 || !is_text()) return {};
+    ANEL_TRY(check_is_text({text_.data(), text_.size() + hidden_bytes_}, name()));
+    mark_bytes_ = text_.size() - without_utf8_mark(text_).size();
+    consume(mark_bytes_, 0);
+    return {};
+}
+
 Result<ReadLines> LineReader::take(std::size_t message_bytes, std::string_view prefix) {
+    ANEL_TRY(begin_text());
     const auto line_bytes = message_bytes - prefix.size();
     CutText cut;
     if (needs_mark(line_bytes)) {
         const auto piece_bytes = line_bytes - piece_mark_bytes_max;
         cut = cut_text(text_, wanted_.separator, piece_bytes, 1);
         if (!cut.messages.empty()) return give_piece(cut.messages.front(), PieceEnd::separator, prefix);
-        if (text_.size() > piece_bytes)
+        if (first_line(text_, wanted_.separator, piece_bytes).size() > piece_bytes)
             return give_piece(next_piece(text_, piece_bytes), PieceEnd::inside_line, prefix);
     } else {
         cut = cut_text(text_.substr(0, batch_bytes_max), wanted_.separator, line_bytes, UINT64_MAX);
         // A line that is longer than a batch gets a batch of its own, and the buffer grows until it holds one message.
         if (cut.messages.empty()) cut = cut_text(text_, wanted_.separator, line_bytes, 1);
     }
-    if (cut.messages.empty() && !at_end_ && text_.size() + hidden_bytes_ == fill_bytes_ && fill_bytes_ <= line_bytes)
-        fill_bytes_ = std::min(2 * fill_bytes_, line_bytes + 1);
+    if (cut.messages.empty() && !at_end_ && text_.size() + hidden_bytes_ == fill_bytes_ && fill_bytes_ < line_bytes + 2)
+        fill_bytes_ = std::min(2 * fill_bytes_, line_bytes + 2);
     const auto count = cut.messages.size();
     auto lines = ANEL_TRY(give({{}, std::move(cut.messages)}, cut.bytes, count));
     add_prefix(prefix, lines.messages);
@@ -373,8 +381,11 @@ Result<ReadLines> LineReader::take(std::size_t message_bytes, std::string_view p
 Result<ReadLines> LineReader::take_rest(std::size_t message_bytes, std::string_view prefix) {
     const auto line_bytes = message_bytes - prefix.size();
     ANEL_ASSERT(!text_.empty());
-    ANEL_ASSERT(text_.size() <= line_bytes);
-    if (needs_mark(line_bytes)) return give_piece(text_, PieceEnd::end_of_text, prefix);
+    // No line feed has followed a CR at the end, so it is part of the message, which may now be too long.
+    if (text_.size() > line_bytes || needs_mark(line_bytes)) {
+        const auto piece = next_piece(text_, line_bytes - piece_mark_bytes_max);
+        return give_piece(piece, piece.size() < text_.size() ? PieceEnd::inside_line : PieceEnd::end_of_text, prefix);
+    }
     auto lines = ANEL_TRY(give({{}, {text_}}, text_.size(), 0));
     add_prefix(prefix, lines.messages);
     return lines;

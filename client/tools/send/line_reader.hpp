@@ -8,8 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "client/tools/send/decompressor.hpp"
+#include "client/tools/send/input_format.hpp"
 #include "client/tools/send/state.hpp"
+#include "client/tools/send/unpacked_input.hpp"
 #include "common/base/descriptor.hpp"
 
 struct XXH3_state_s;
@@ -29,9 +30,11 @@ struct ReadLines {
 };
 
 /// Each line becomes a message, even if it is empty. A line that exceeds the message size limit is split
-/// (pieces.hpp).
+/// (pieces.hpp). If the separator is a line feed, the input is text: messages lack the CR of a CR LF and the byte order
+/// mark, but positions and hashes count them.
 ///
-/// All functions can fail with `io_failed`, or with `malformed` if an archive is corrupt.
+/// All functions can fail with `io_failed`, or with `malformed` if an archive is corrupt. Those that return lines also
+/// fail like check_is_text().
 class LineReader {
 public:
     struct Wanted {
@@ -39,8 +42,9 @@ public:
         char separator = '\n';
         double silence_s = 0;  ///< how long to wait for a stream to replay lines that were already sent
     };
-    /// Creates a reader for `--resume`, starting at the descriptor's current offset.
-    LineReader(std::shared_ptr<Descriptor> file, Wanted wanted, std::unique_ptr<Decompressor> archive = {});
+    /// Creates a reader for `--resume`, starting at the descriptor's current offset. Also fails like
+    /// UnpackedInput::of_input().
+    [[nodiscard]] static Result<LineReader> of_input(std::shared_ptr<Descriptor> file, Wanted wanted);
     /// Creates a reader for `--follow`, starting at offset 0. Archives are decompressed.
     /// Also fails with `unsupported` for an unknown compression format.
     [[nodiscard]] static Result<LineReader> of_log(std::shared_ptr<Descriptor> file, Wanted wanted);
@@ -90,10 +94,12 @@ public:
     /// Returns whether the data before the position was truncated or overwritten. If so, reading stops.
     [[nodiscard]] bool changed() const { return changed_; }
     /// Returns whether the file is a truncated archive. This is only meaningful when at_end() is true.
-    [[nodiscard]] bool is_partial_archive() const { return archive_ && !archive_->is_complete(); }
+    [[nodiscard]] bool is_partial_archive() const { return stream_ && stream_->is_partial_archive(); }
     /// Returns whether the position is in the middle of a line.
-    [[nodiscard]] bool is_inside_line() const { return !tail_.empty() && tail_.back() != wanted_.separator; }
-    [[nodiscard]] bool is_archive() const { return archive_ != nullptr; }
+    [[nodiscard]] bool is_inside_line() const {
+        return position_.bytes > mark_bytes_ && tail_.back() != wanted_.separator;
+    }
+    [[nodiscard]] bool is_archive() const { return stream_ && stream_->is_archive(); }
     [[nodiscard]] const std::string& name() const { return wanted_.name; }
     void rename(std::string name) { wanted_.name = std::move(name); }
 
@@ -101,6 +107,10 @@ private:
     using Hash = std::unique_ptr<XXH3_state_s, void (*)(XXH3_state_s*)>;
     enum class PieceEnd { inside_line, separator, end_of_text };
 
+    LineReader(std::shared_ptr<Descriptor> file, Wanted wanted);
+
+    [[nodiscard]] bool is_text() const { return wanted_.separator == '\n'; }
+    [[nodiscard]] Result<void> begin_text();
     [[nodiscard]] std::string_view last_bytes() const;
     [[nodiscard]] Result<bool> fill_from_file();
     [[nodiscard]] Result<bool> fill_from_stream(std::chrono::milliseconds wait);
@@ -117,7 +127,7 @@ private:
     Wanted wanted_;
     bool is_file_ = false;
     bool is_log_ = false;
-    std::unique_ptr<Decompressor> archive_;
+    std::unique_ptr<UnpackedInput> stream_;  ///< null for an uncompressed file, which is read at any offset
     std::uint64_t origin_ = 0;
     std::uint64_t limit_ = UINT64_MAX;
     std::size_t fill_bytes_ = batch_bytes_max;  ///< how far fill() reads ahead
@@ -134,6 +144,7 @@ private:
     std::uint64_t text_bytes_ = 0;    ///< the last argument to fill_without_zeros()
     std::uint64_t synced_ = 0;        ///< the file is synced up to this offset
     std::uint64_t long_line_ = 0;     ///< the last line that was reported as too long
+    std::size_t mark_bytes_ = 0;      ///< the size of the byte order mark that was skipped
     bool at_end_ = false;
     bool changed_ = false;
 };
@@ -142,8 +153,5 @@ private:
 /// Each call skips sparse regions and reads at most 16 MiB. Returns false if another call is needed.
 /// Fails with `io_failed`.
 [[nodiscard]] Result<bool> trim_zeros(int file, std::uint64_t& bytes, std::string_view name);
-
-/// Prints one line on standard error.
-void print_send_notice(const std::string& text);
 
 }  // namespace anel::command

@@ -43,7 +43,7 @@ public:
 };
 
 /// Opens the input for `--resume`, which is a file or standard input. The state must outlive the source.
-/// Fails with `bad_configuration` if the input cannot be opened, or like Decompressor::of_input().
+/// Fails with `bad_configuration` if the input cannot be opened, or like LineReader::of_input().
 [[nodiscard]] Result<std::unique_ptr<LineSource>> open_one_source(const SendOptions& options, SendState& state);
 
 /// Builds the error for a sender that cannot determine where to resume.

@@ -76,10 +76,8 @@ Result<std::unique_ptr<LineSource>> open_one_source(const SendOptions& options, 
     if (!file.valid()) {
         return failure(ErrorCode::bad_configuration, fmt::format("{}: cannot be read: {}", name, std::strerror(errno)));
     }
-    auto archive = ANEL_TRY(Decompressor::of_input(file.get(), name));
-    LineReader reader{std::make_shared<Descriptor>(std::move(file)),
-                      {name, options.separator(), options.timeout_s},
-                      std::move(archive)};
+    auto reader = ANEL_TRY(LineReader::of_input(std::make_shared<Descriptor>(std::move(file)),
+                                                {name, options.separator(), options.timeout_s}));
     return std::make_unique<OneSource>(std::move(reader), options, state);
 }
 

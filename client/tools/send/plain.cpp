@@ -1,7 +1,6 @@
 // Implements `anel send` without --resume or --follow. This mode keeps no state, and always sends the entire input.
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <poll.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,10 +10,10 @@
 #include "anel/client.hpp"
 #include "client/src/keyed_push.hpp"
 #include "client/tools/send/ack_timeout.hpp"
-#include "client/tools/send/decompressor.hpp"
 #include "client/tools/send/options.hpp"
 #include "client/tools/send/summary.hpp"
 #include "client/tools/send/tally.hpp"
+#include "client/tools/send/text_input.hpp"
 #include "common/base/descriptor.hpp"
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
@@ -165,35 +164,29 @@ private:
 };
 
 /// Pushes the complete lines from each read immediately, without waiting for more input.
-/// @param separator  the line terminator. All other bytes are part of the message.
+/// @param separator  the line terminator. With a line feed, the input is text; with NUL, all other bytes are kept.
 /// @return false if the sender gave up, or an error if the file could not be read
 Result<bool> push_lines(int file, const std::string& name, char separator, PlainSender& sender) {
-    const auto archive = ANEL_TRY(Decompressor::of_input(file, name));
-    constexpr std::size_t read_bytes_max = 64 * 1024;
-    std::vector<char> chunk(read_bytes_max);
+    const bool is_text = separator == '\n';
+    TextInput input{ANEL_TRY(UnpackedInput::of_input(file, name, is_text)), name, is_text};
     std::string text;  // data that has been read but not pushed
     std::vector<std::string_view> lines;
     std::optional<std::size_t> limit;  // the ring's size limit, fetched when a long line appears
     std::uint64_t dropped = 0;         // bytes of the current line beyond the limit
+    bool ends_with_cr = false;         // the current line so far; that byte does not count if a line feed follows
     while (sender.wait_for_capacity() && !sender.has_ended()) {
-        pollfd readable{file, POLLIN, 0};
-        const int ready = ::poll(&readable, 1, sender.poll_ms());
+        auto fresh = ANEL_TRY(input.read(std::chrono::milliseconds{sender.poll_ms()}));
         sender.print_sequences();
-        if (ready <= 0) continue;
-        const auto got =
-            archive ? static_cast<ssize_t>(ANEL_TRY(archive->read(chunk))) : ::read(file, chunk.data(), chunk.size());
-        if (got < 0 && (errno == EINTR || errno == EAGAIN)) continue;
-        if (got < 0) {
-            return failure(ErrorCode::io_failed,
-                           fmt::format("{}: cannot be read to its end: {}", name, std::strerror(errno)));
+        if (input.at_end() && text.empty()) return !sender.has_ended();
+        if (input.at_end()) {
+            if (is_text && lines.empty() && without_cr(text).find('\r') != text.npos)
+                print_send_notice(name + " has carriage returns but no line feed, so it is sent as one message");
+            fresh = is_text ? "\r\n" : std::string_view{&separator, 1};  // the end of the file also ends its last line
         }
-        if (got == 0 && archive && !archive->is_complete()) return truncated_archive(name);
-        if (got == 0 && text.empty()) return !sender.has_ended();
-        // The end of the file also ends its last line.
-        auto fresh =
-            got == 0 ? std::string_view{&separator, 1} : std::string_view{chunk.data(), static_cast<std::size_t>(got)};
+        if (fresh.empty()) continue;
         const auto more = std::min(fresh.find(separator), fresh.size());
-        const auto line_bytes = text.size() + dropped + more;
+        if (more > 0) ends_with_cr = is_text && fresh[more - 1] == '\r';
+        const auto line_bytes = text.size() + dropped + more - (ends_with_cr ? 1 : 0);
         if (!limit && line_bytes > limits::ClientLimits{}.message_bytes) {
             limit = sender.message_limit();
             if (!limit) return false;
@@ -201,7 +194,7 @@ Result<bool> push_lines(int file, const std::string& name, char separator, Plain
         if (limit && line_bytes > *limit) {
             text += fresh.substr(0, more);
             text.resize(*limit);
-            dropped = line_bytes - *limit;
+            dropped = line_bytes + (ends_with_cr ? 1 : 0) - *limit;
             if (more == fresh.size()) continue;
             sender.refuse_as_too_large(text, line_bytes, *limit);
             text.clear();
@@ -209,11 +202,14 @@ Result<bool> push_lines(int file, const std::string& name, char separator, Plain
             fresh.remove_prefix(more + 1);
         }
         text += fresh;
+        ends_with_cr = is_text && text.ends_with('\r');
         if (fresh.find(separator) == fresh.npos) continue;
         const auto whole_bytes = text.rfind(separator) + 1;
         lines.clear();
-        for (std::string_view rest{text.data(), whole_bytes}; !rest.empty();)
-            lines.push_back(take_until(separator, rest));
+        std::string_view rest{text.data(), whole_bytes};
+        if (is_text) warn_unless_utf8(rest, name);
+        while (!rest.empty())
+            lines.push_back(is_text ? without_cr(take_until('\n', rest)) : take_until(separator, rest));
         if (!sender.push(lines)) return false;
         text.erase(0, whole_bytes);
     }
@@ -251,7 +247,8 @@ Result<int> send_plainly(const SendOptions& options) {
     }
     const Descriptor file{options.file.empty() ? -1 : ::open(options.file.c_str(), O_RDONLY | O_CLOEXEC)};
     if (!options.file.empty() && !file.valid()) {
-        return fail("send", fmt::format("--file {}: cannot be read", options.file), exit_usage);
+        return fail("send", fmt::format("--file {}: cannot be read: {}", options.file, std::strerror(errno)),
+                    exit_usage);
     }
     const bool reads_stdin = std::ranges::count(options.messages, "-") > 0;
     const bool is_keyed = options.idempotency_key.has_value();

@@ -34,7 +34,7 @@ struct KeyOptions {
     std::string data;  ///< empty if not specified
     std::string ids;
     std::string rights;
-    std::string rate;
+    std::optional<std::uint64_t> rate;
     std::string out;
     bool open = false;
     bool json = false;
@@ -60,7 +60,7 @@ Result<Certificate> make_certificate(const KeyOptions& options) {
     Certificate made{pair.public_key, pair.secret, {}};
     made.metadata["ids"] = options.ids.empty() ? fmt::format("{0}, {0}/*", options.name) : options.ids;
     if (!options.rights.empty()) made.metadata["rights"] = options.rights;
-    if (!options.rate.empty()) made.metadata["rate"] = options.rate;
+    if (options.rate) made.metadata["rate"] = std::to_string(*options.rate);
     const auto rights = rights_of(made, options.name);
     if (!rights) return refusal("--" + rights.error().message());
     return made;
@@ -354,8 +354,8 @@ Command key_command() {
                 "For new: comma-separated client ids to allow; an id may end in /* (default: NAME, NAME/*)", "LIST");
     command.add("--rights", &options->rights,
                 "For new: push to send messages, read to read them, or push,read (the default)", "LIST");
-    command.add("--rate", &options->rate, "For new: rate limit in bytes per second per node (default: no limit)",
-                "BYTES");
+    command.add("--rate", in_bytes(&options->rate, rate_min, std::uint64_t{1} << 40U),
+                "For new: rate limit in bytes per second per node (default: no limit)", "BYTES");
     command.add("--out", &options->out,
                 "For new: key file to write, or - for standard output (default: NAME.key_secret)", "FILE");
     command.add("--open", &options->open,

@@ -1,13 +1,17 @@
 #include "features/reading/commands/time_text.hpp"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <ctime>
+#include <tuple>
 
+#include "common/base/try.hpp"
 #include "common/cli/arguments.hpp"
 #include "common/cli/quantity.hpp"
 #include "common/os/clock.hpp"
 #include "common/text/lines.hpp"
+#include "common/text/text_scan.hpp"
 
 namespace anel::command {
 namespace {
@@ -18,60 +22,75 @@ constexpr WallTime second_us = 1'000'000;
 std::optional<WallTime> parse_ago(std::string_view text, WallTime now) {
     if (text.starts_with('-')) text.remove_prefix(1);
     else if (text.ends_with(" ago")) text.remove_suffix(4);
-    const auto seconds = parse_duration(text, std::chrono::seconds{1});
-    if (!seconds || parse_number(text)) return std::nullopt;  // a unit is required
-    return now - std::min(static_cast<WallTime>(*seconds), now / second_us) * second_us;
+    const auto ms = parse_milliseconds(text, std::chrono::seconds{1});
+    if (!ms || text.find_first_not_of("0123456789.") == text.npos) return std::nullopt;  // a unit is required
+    return now - static_cast<WallTime>(std::min(*ms, static_cast<std::uint64_t>(now / 1000))) * 1000;
 }
 
 std::string local_date(WallTime time) { return local_time_text(time).substr(0, std::string_view{"2026-12-26"}.size()); }
 
-/// Consumes and returns a prefix of `text` that matches one of the shapes, where 0 stands for any digit.
-std::string_view take(std::string_view& text, std::initializer_list<std::string_view> shapes) {
-    const auto fits = [](char wanted, char found) {
-        return wanted == '0' ? found >= '0' && found <= '9' : found == wanted;
-    };
-    for (const auto shape : shapes) {
-        const auto start = text.substr(0, shape.size());
-        if (!std::ranges::equal(shape, start, fits)) continue;
-        text.remove_prefix(start.size());
-        return start;
+/// Consumes what strptime() accepts for the first of the formats that fits.
+bool take(const char*& text, std::initializer_list<const char*> formats, std::tm& fields) {
+    return std::ranges::any_of(formats, [&](const char* format) {
+        auto taken = fields;
+        const char* end = ::strptime(text, format, &taken);
+        if (end != nullptr) std::tie(text, fields) = std::pair{end, taken};
+        return end != nullptr;
+    });
+}
+
+/// Consumes the decimals of a second. Returns them in microseconds, and divides `unit` by ten for each.
+WallTime take_fraction(const char*& text, WallTime& unit) {
+    const auto is_digit = [](char letter) { return letter >= '0' && letter <= '9'; };
+    WallTime fraction = 0;
+    if ((*text != '.' && *text != ',') || !is_digit(text[1])) return 0;
+    for (++text; is_digit(*text); ++text) {
+        if (unit > 1) fraction += (*text - '0') * (unit /= 10);
     }
-    return {};
-}
-/// Parses digits from `part`, or returns 0 if the part is missing.
-int digits_at(std::string_view part, std::size_t at, std::size_t count = 2) {
-    return at < part.size() ? parse_number<int>(part.substr(at, count)).value_or(0) : 0;
+    return fraction;
 }
 
-/// Parses an RFC 3339 timestamp. The seconds, time and zone are optional, and the default zone is local time.
-std::optional<WallTime> parse_date(std::string_view text) {
-    const auto date = take(text, {"0000-00-00"});
-    const auto time = take(text, {"T00:00", "t00:00", " 00:00"});
-    const auto second = time.empty() ? time : take(text, {":00"});
-    std::string fraction{second.empty() ? second : take(text, {".0"})};
-    while (!fraction.empty() && fraction.size() < 10 && text.find_first_of("0123456789") == 0)
-        fraction += take(text, {"0"});
-    take(text, {" "});
-    const auto offset = take(text, {"+00:00", "-00:00", "+0000", "-0000"});
-    const bool has_zone = !offset.empty() || !take(text, {"Z", "z", "UTC"}).empty();
-    if (date.empty() || !text.empty()) return std::nullopt;
+/// Returns the first and the last second at which local clocks show this time.
+std::pair<WallTime, WallTime> local_seconds(const std::tm& typed) {
+    std::array<WallTime, 2> seconds{};
+    std::array<bool, 2> exists{};
+    for (const std::size_t is_summer : {0U, 1U}) {
+        auto fields = typed;
+        fields.tm_isdst = static_cast<int>(is_summer);
+        seconds.at(is_summer) = std::mktime(&fields);
+        exists.at(is_summer) = fields.tm_hour == typed.tm_hour && fields.tm_min == typed.tm_min;
+    }
+    if (exists[0] && exists[1]) return std::minmax(seconds[0], seconds[1]);
+    // If the clocks skip this time, it is read as if they had not changed yet.
+    const WallTime only = exists[0] ? seconds[0] : exists[1] ? seconds[1] : std::max(seconds[0], seconds[1]);
+    return {only, only};
+}
 
+/// Parses a date with an optional time and zone. The default zone is local time.
+std::optional<TypedTime> parse_date(const std::string& typed) {
     std::tm fields{};
-    fields.tm_year = digits_at(date, 0, 4) - 1900;
-    fields.tm_mon = digits_at(date, 5) - 1;
-    fields.tm_mday = digits_at(date, 8);
-    fields.tm_hour = digits_at(time, 1);
-    fields.tm_min = digits_at(time, 4);
-    fields.tm_sec = digits_at(second, 1);
-    fields.tm_isdst = -1;
-    const int offset_hours = digits_at(offset, 1);
-    const int offset_minutes = digits_at(offset, offset.size() - 2);
+    const char* text = typed.c_str();
+    // Without all digits of the year, this could also be a day, a month and a year.
+    if (typed.find('-') != 4 || !take(text, {"%F"}, fields)) return std::nullopt;
     if (!(std::chrono::year{fields.tm_year + 1900} / (fields.tm_mon + 1) / fields.tm_mday).ok()) return std::nullopt;
-    if (fields.tm_hour > 23 || fields.tm_min > 59 || fields.tm_sec > 60) return std::nullopt;
-    if (offset_hours > 23 || offset_minutes > 59) return std::nullopt;
-    const WallTime ahead_of_utc = (offset.starts_with('-') ? -1 : 1) * (offset_hours * 3600 + offset_minutes * 60);
-    const WallTime seconds = has_zone ? ::timegm(&fields) - ahead_of_utc : std::mktime(&fields);
-    return seconds * second_us + digits_at(fraction + "0000000", 1, 6);
+    // strptime() would take a third digit of the day for the hour.
+    const bool has_time =
+        std::string_view{"Tt "}.find(*text) != std::string_view::npos && take(text, {"T%R", "t%R", " %R"}, fields);
+    WallTime unit = !has_time ? 0 : take(text, {":%S"}, fields) ? second_us : 60 * second_us;
+    const WallTime fraction = unit == second_us ? take_fraction(text, unit) : 0;
+    const bool has_zone = take(text, {" %z", " z", " UTC"}, fields);
+    if (text != typed.data() + typed.size() || fields.tm_sec > 60 || std::abs(fields.tm_gmtoff) >= 86'400)
+        return std::nullopt;
+    const WallTime offset = std::exchange(fields.tm_sec, 0) - fields.tm_gmtoff;
+    const WallTime utc = has_zone ? ::timegm(&fields) : 0;
+    const auto [first, last] = has_zone ? std::pair{utc, utc} : local_seconds(fields);
+    return TypedTime{(first + offset) * second_us + fraction,
+                     ((has_time ? last : first) + offset) * second_us + fraction + unit};
+}
+
+Result<TypedTime> choose_time(const char* option, const std::string& text, WallTime now) {
+    if (const auto time = parse_time(text, now)) return *time;
+    return invalid_value(option, text, fmt::format("a time such as {}{}", time_forms, ambiguity_note(text)));
 }
 
 }  // namespace
@@ -84,21 +103,35 @@ std::string local_time_text(WallTime time) {
     return {text.data(), std::strftime(text.data(), text.size(), "%F %T", &fields)};
 }
 
-std::optional<WallTime> parse_time(std::string_view text, WallTime now) {
-    if (text == "now") return now;
-    if (text == "today") return parse_time(local_date(now), now);
-    // Go back from noon, because not every day has 24 hours.
-    if (text == "yesterday") return parse_time("today", parse_time("12:00", now).value_or(now) - 86'400 * second_us);
-    if (text.find(':') == 2) return parse_time((local_date(now) + ' ').append(text), now);
-    auto time = parse_ago(text, now);
-    if (!time) time = parse_date(text);
-    return time ? std::optional{std::max<WallTime>(*time, 1)} : std::nullopt;
+std::optional<TypedTime> parse_time(std::string_view text, WallTime now) {
+    text = trimmed(text);
+    const auto word = ascii_lower(text);
+    if (word == "now") return TypedTime{now, now};
+    if (word == "today") return parse_time(local_date(now), now);
+    if (word == "yesterday") {
+        // Go back from noon, because not every day has 24 hours.
+        const auto noon = parse_time("12:00", now).value_or(TypedTime{now, now}).begin;
+        return parse_time("today", noon - 86'400 * second_us);
+    }
+    const auto ago = parse_ago(text, now);
+    const auto time =
+        ago ? TypedTime{*ago, *ago} : parse_date((text.find(':') <= 2 ? local_date(now) + ' ' : "").append(text));
+    if (!time) return std::nullopt;
+    return TypedTime{std::max<WallTime>(time->begin, 1), std::max<WallTime>(time->end, 1)};
 }
 
-Result<WallTime> choose_time(const char* option, const std::optional<std::string>& text) {
-    if (!text) return 0;
-    if (const auto time = parse_time(*text, moment_now().wall_us)) return *time;
-    return invalid_value(option, *text, std::string{"a time such as "}.append(time_forms));
+Result<Search> choose_period(const std::optional<std::string>& since, const std::optional<std::string>& until) {
+    const WallTime now = moment_now().wall_us;
+    Search period{.since = since ? ANEL_TRY(choose_time("--since", *since, now)).begin : 0};
+    if (!until) return period;
+    const auto [begin, end] = ANEL_TRY(choose_time("--until", *until, now));
+    period.until = std::max(begin, end - 1);
+    if (end > period.since) return period;
+    const auto* hint =
+        end == period.since ? ". A date, today and yesterday mean midnight: to include a day, name the next one" : "";
+    return failure(ErrorCode::bad_configuration,
+                   fmt::format("the period is empty, because --until {} is not after --since {}{}", *until,
+                               since.value_or(""), hint));
 }
 
 }  // namespace anel::command

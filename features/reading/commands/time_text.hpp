@@ -5,19 +5,26 @@
 #include <string>
 #include <string_view>
 
-#include "anel/ids.hpp"
-#include "common/base/result.hpp"
+#include "common/reading/source.hpp"
 
 namespace anel::command {
 
 inline constexpr std::string_view time_forms =
     R"("2026-12-26 14:00" (local time), 2026-12-26T14:00:05Z (RFC 3339), 14:00, now, today, yesterday, or 10m for ten minutes ago (s, m, h, d, w))";
 
+/// All that a typed time can mean, in microseconds since 1970: "14:00" is a whole minute, and a local time occurs twice
+/// when summer time ends. A date or a relative time is an instant, so it is empty.
+struct TypedTime {
+    WallTime begin = 0;  ///< at least 1
+    WallTime end = 0;    ///< exclusive
+    friend bool operator==(const TypedTime&, const TypedTime&) = default;
+};
+
 /// Parses any of the formats in `time_forms`. The time of day, seconds and fractional seconds are optional.
-/// @return microseconds since 1970, at least 1, or nullopt if the text is invalid
-[[nodiscard]] std::optional<WallTime> parse_time(std::string_view text, WallTime now);
-/// Parses the value of --since or --until. Returns 0 if there is none, and fails with `bad_configuration` if invalid.
-[[nodiscard]] Result<WallTime> choose_time(const char* option, const std::optional<std::string>& text);
+[[nodiscard]] std::optional<TypedTime> parse_time(std::string_view text, WallTime now);
+/// Parses the values of --since and --until. Fails with `bad_configuration` if one is invalid, or the period is empty.
+[[nodiscard]] Result<Search> choose_period(const std::optional<std::string>& since,
+                                           const std::optional<std::string>& until);
 /// For example, "2026-12-26 14:00:05".
 [[nodiscard]] std::string local_time_text(WallTime time);
 

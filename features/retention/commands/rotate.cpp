@@ -61,7 +61,7 @@ int run(const RotateOptions& options) {
     if (!started) return fail("rotate", started.error().text, exit_usage);
     // The client's `hello` triggers the rotation. The client ends its session only after that `hello` is durable, so a
     // successful close() confirms the rotation.
-    const std::chrono::duration<double> timeout{std::clamp(options.timeout_s, 0.0, 1e9)};
+    const std::chrono::duration<double> timeout{options.timeout_s};
     auto closed = std::async(std::launch::async, [&] {
         return static_cast<bool>(
             started->close(std::chrono::ceil<std::chrono::milliseconds>(timeout), client::OnClose::end_session));

@@ -14,8 +14,9 @@ Command sign_command(const Run<SignFlags>& run) {
     command.add("--signing-key", &flags->signing_key, "The secret key", "FILE").required = true;
     command.add("--heads", &flags->heads, "Folder for the signed heads, created if missing", "DIR");
     command.add("--first", &flags->first, "Start a new tree at this sequence (default: the oldest message)", "N");
-    command.add("--interval-ms", &flags->interval_ms, "Maximum delay before a message is signed", "MS").show_default =
-        true;
+    command
+        .add("--interval-ms", in_milliseconds(&flags->interval_ms, 0), "Maximum delay before a message is signed", "MS")
+        .show_default = true;
     command.add("--reader", &flags->reader, "Reader name, so that retention waits for the signer", "NAME")
         .show_default = true;
     command.add("--unnamed", &flags->unnamed, "Do not register a reader, for example on a read-only folder")
@@ -49,7 +50,7 @@ Command prove_command(const Run<ProveFlags>& run) {
     command.add("--from", &flags->from, "Prove that the newest head extends this older head, given as a file or a size",
                 "HEAD|SIZE");
     command.add("--to", &flags->to, "Use this head instead of the newest", "HEAD").needs = "--from";
-    add_timeout_option(command, flags->timeout_s, "How long to wait for a head that covers the message");
+    add_timeout_option(command, flags->timeout_s, "How long to wait for a head that covers the message", 0);
     command.add("--json", &flags->json, "Print the proof as JSON");
     add_key_option(command, flags->key_file);
     command.footer =

@@ -186,13 +186,11 @@ int copy_and_audit(const ExcerptRequest& request) {
 }  // namespace
 
 int export_excerpt(const ExportFlags& flags) {
-    const auto since = choose_time("--since", flags.since);
-    const auto until = choose_time("--until", flags.until);
-    if (!since || !until) return fail("export", (since ? until : since).error());
+    const auto period = choose_period(flags.since, flags.until);
+    if (!period) return fail("export", period.error());
     if (const auto folder = open_folder_to_read(flags.folder); !folder) return fail("export", folder.error());
     restrict_umask_to(flags.folder);
-    return copy_and_audit(
-        {.folder = flags.folder, .heads = *flags.heads, .target = flags.target, .period = {*since, *until}});
+    return copy_and_audit({.folder = flags.folder, .heads = *flags.heads, .target = flags.target, .period = *period});
 }
 
 }  // namespace anel::command

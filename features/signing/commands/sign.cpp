@@ -38,10 +38,7 @@ Result<void> make_signing_key(const SignFlags& flags) {
 
 Result<signing::Signer> open_signer(const SignFlags& flags) {
     const auto refuse = [](std::string why) { return failure(ErrorCode::bad_configuration, std::move(why)); };
-    constexpr std::uint64_t interval_ms_max = 24 * 3'600'000;
     if (flags.heads.empty()) return refuse("--heads is required; see anel sign --help");
-    if (flags.interval_ms > interval_ms_max)
-        return invalid_value("--interval-ms", flags.interval_ms, fmt::format("at most {}", interval_ms_max));
     if (flags.first.value_or(1) < 1) return invalid_value("--first", *flags.first, "at least 1");
     ANEL_TRY(check_reader_name(flags.reader));
     const AsCaller caller;

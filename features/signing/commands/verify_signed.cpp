@@ -6,6 +6,7 @@
 
 #include "common/cli/console.hpp"
 #include "common/files/privilege.hpp"
+#include "common/protocol/limits.hpp"
 #include "features/command_support/progress_line.hpp"
 #include "features/repair/commands/report_json.hpp"
 #include "features/signing/commands/commands.hpp"
@@ -65,7 +66,8 @@ nlohmann::json heads_as_json(const signing::HeadsReport& report) {
 
 /// Verifies the proof in a file, or on standard input for "-", and prints its message.
 int verify_proof(const std::string& file, const signing::PublicKey& key, ProofOutput output) {
-    constexpr std::size_t proof_bytes_max = 1024 * 1024 * 1024;  // escapes and base64 make a message much longer
+    // Escapes can make a message six times as long, and base64 adds a third.
+    constexpr std::size_t proof_bytes_max = 8 * limits::message_bytes_max + small_file_bytes_max;
     const auto text = signing::read_whole(file, proof_bytes_max);
     if (!text) return fail("verify", "--proof " + text.error().message(), exit_usage);
     if (text->starts_with("old ")) {

@@ -133,7 +133,7 @@ Command demo_command() {
     command.add("--id", &options->id, "Client id (default: client-K, or one that the key allows)", "ID");
     command.add("--count", &options->count, "Stop after this many messages (default: never)", "N");
     command
-        .add("--interval-ms", &options->interval_ms,
+        .add("--interval-ms", in_milliseconds(&options->interval_ms, 0),
              "Time between messages; with 0, each is sent as soon as the previous one is durable", "MS")
         .show_default = true;
     command.add("--together", &options->together,

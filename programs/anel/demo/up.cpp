@@ -95,9 +95,6 @@ Result<void> choose_format(UpOptions& options) {
 /// Validates and completes the options, and creates the data and log folders.
 Result<void> prepare(UpOptions& options) {
     auto& ring = options.ring;
-    if (options.hop_delay_ms > hop_delay_ms_max)
-        return invalid_value("--hop-delay-ms", *options.hop_delay_ms,
-                             fmt::format("between 0 and {}", hop_delay_ms_max));
     set_pace(options);
     // A ring on the default ports also gets the default feed ports if they are free. Other rings have no feeds by
     // default.
@@ -389,14 +386,14 @@ Command up_command() {
         "In strict mode, the nodes elect each round's writer; fast mode skips that for speed (default: strict)");
     mode.one_of = {"strict", "fast"};
     mode.variable = "ANEL_MODE";
-    command.add("--seconds", &options->seconds, "Stop after this many seconds", "S");
+    command.add("--seconds", in_seconds(&options->seconds, 0, 365 * day_ms), "Stop after this many seconds", "S");
     command
-        .add("--hop-delay-ms", &options->hop_delay_ms,
+        .add("--hop-delay-ms", in_milliseconds(&options->hop_delay_ms, 0, hop_delay_ms_max),
              "How long a token with messages waits at each hop, up to 2000 (default: 70 with five nodes, or 0 without "
              "demo clients)",
              "MS")
         .variable = "ANEL_HOP_DELAY_MS";
-    command.add("--interval-ms", &options->interval_ms,
+    command.add("--interval-ms", in_milliseconds(&options->interval_ms, 0),
                 "Time between a demo client's messages (default: 1000, or about three laps if that is longer)", "MS");
     command.add("--quiet", &options->quiet, "Do not print output.txt");
     command.add("--json", &options->json, "Print a summary as one JSON object instead of output.txt");

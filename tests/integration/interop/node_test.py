@@ -22,6 +22,7 @@ from tests.support.ports import free_ports
 from tests.support.reading import remove_on_purpose
 from tests.support.relay import fake_server, feed_client
 from tests.support.ring import FAST_FAILOVER, Dealer, Ring, push_text, request_text
+from tests.support.saved_files import INVALID_NODE_LISTS, NODE_LISTS, key_files
 
 PROJECT = REPOSITORY / "build" / "node" / "project"
 INSTALL, SEND, READ = re.findall(r"```\w+\n(.*?)```", (REPOSITORY / "docs/guides/nodejs.md").read_text(encoding="utf-8"), re.DOTALL)
@@ -449,6 +450,21 @@ class Module(unittest.TestCase):
         before = self.js(used)
         self.js("""(async () => { while (!isDone) await void client.send("x".repeat(100)).catch(() => (isDone = true)); })()""")
         check_memory("a full queue in Node.js, MiB", (self.js(used) - before) / 2**20, 64 * 1.15)
+
+    def test_key_files_and_lists_of_nodes_are_read_as_in_the_other_libraries(self):
+        ring = self.ring()
+        for nodes in NODE_LISTS:
+            self.create("Client", nodes.format(ring.addresses()))
+            self.assertIn("sequence", self.js("client.send('x').finally(() => client.close())"), nodes)
+        for nodes in INVALID_NODE_LISTS:
+            self.assertIn("TypeError", self.js(f"new Client({json.dumps(nodes.format(ring.addresses()))})")["text"], nodes)
+        ring = self.enterContext(Ring(BINARIES, 1, keys=["shop"]))
+        path = pathlib.Path(ring.folder, "saved.key_secret")
+        accepted, refused = key_files(pathlib.Path(ring.key_file("shop")).read_bytes())
+        for name, data in (accepted | refused).items():
+            path.write_bytes(data)
+            sent = self.js(f"client = new Client('{ring.addresses()}', {{ keyFile: '{path}' }}), client.send('x').finally(() => client.close())")
+            self.assertIn("sequence" if name in accepted else "TypeError", str(sent), name)
 
     def test_mistakes_are_explained(self):
         ring = self.ring()

@@ -79,7 +79,7 @@ class Bodies(GatewayTest):
         written, complete_answers = 0, 0
         for path, body, wanted in [("/message", "one\ntwo\n", ["one\ntwo\n"]),
                                    ("/message", "x" * 1_200_000, ["x" * 1_200_000]),
-                                   ("/lines", "a\r\n\nb", ["a\r", "", "b"]),
+                                   ("/lines", "a\r\n\nb", ["a", "", "b"]),
                                    ("/lines", "".join(f"{number}\n" for number in range(999)), list(map(str, range(999)))),
                                    ("/array", " [\n" + " ,\n".join(elements) + "\n]\n", elements),
                                    ("/array", "[]", []),
@@ -139,13 +139,13 @@ class Bodies(GatewayTest):
     def test_one_bad_event_does_not_affect_the_rest_of_a_request(self):
         gateway, long, wanted = self.start(), b'"%s"' % (b"x" * 2**22), []
         events = [b"1", long, b'"\xff"', b"7" * 2**21, b"2"]
-        for path, body, invalid in ("/lines", b"\n".join(events), None), ("/array", b"[%s]" % b",".join(events), 1):
+        for path, body in ("/lines", b"\n".join(events)), ("/array", b"[%s]" % b",".join(events)):
             receipt = json.loads(gateway.request("POST", path, body).text)
-            self.assertEqual([receipt.get(name) for name in ("count", "oversized", "invalid_utf8")], [9, 1, invalid])
+            self.assertEqual([receipt.get(name) for name in ("count", "oversized", "invalid_utf8")], [9, 1, 1])
             wanted += events
         self.assertEqual([bool(re.match(MARK, payload_of(row))) for row in rows_of(self.ring)], [False, *[True] * 5, *[False] * 3] * 2)
         self.assertTrue(joined_lines(self.ring) == wanted)
-        self.assertEqual([gateway.metric(kind + '_events_total{sender="anonymous"}') for kind in ("oversized", "invalid_utf8")], [2, 1])
+        self.assertEqual([gateway.metric(kind + '_events_total{sender="anonymous"}') for kind in ("oversized", "invalid_utf8")], [2, 2])
         gateway.wait_for_log("anonymous sent 1 event longer than", "anonymous sent 1 event with invalid UTF-8")
 
     def test_a_client_cannot_forge_the_marker_of_a_split_line(self):
@@ -406,7 +406,7 @@ class Access(GatewayTest):
         certificate, _ = make_certificate(self.ring.folder, "one")
         for options, text, code, pattern in [
                 (["--bind", "*"], "", 2, "add --tokens FILE, or --allow-anonymous"), (["--bind", "example.org"], "", 2, "must be"),
-                (["--port", "70000"], "", 2, "1 and 65535"), (["--body-bytes", "lots"], "", 2, "1KiB and 1GiB"),
+                (["--port", "70000"], "", 2, "1 and 65535"), (["--body-bytes", "lots"], "", 2, "1KiB to 1GiB"),
                 (["--tls-cert", certificate], "", 2, "must be used together"),
                 (["--tls-cert", certificate, "--tls-key", make_certificate(self.ring.folder, "two")[1]], "", 2, "is not the"),
                 (["--tokens", "missing"], "", 2, "cannot read missing"), (["--port", gateway.port], "", 1, "in use"),

@@ -40,6 +40,12 @@ class Positions(ReadingTest):
             for sequence, start in enumerate(relative, 4):
                 self.assertEqual(run(*read, *start, "--count", 1), (0, lines(numbered(sequence, sequence)), ""))
 
+    def test_a_sequence_that_passes_the_name_is_announced(self):
+        read = ["read", self.ring.data, "--reader", "totals", "--raw", "--count", 1]
+        self.run_ok(*read)
+        self.assertEqual(run(*read, "--sequence", "4.."),
+                         (0, b"message 4\n", "anel read: --sequence makes the reader totals skip sequences 2 to 3\n"))
+
     def test_an_existing_cursor_file_wins_over_every_start_and_moves_the_name(self):
         read = ["read", self.ring.data, "--reader", "totals", "--raw"]
         self.run_ok(*read, "--cursor-file", self.cursor, "--count", 1)
@@ -64,7 +70,7 @@ class Positions(ReadingTest):
 
     def test_a_forwarder_must_say_where_it_starts(self):
         watch = ["watch", self.ring.data, "--raw", "--exec", "cat", "--until-end"]
-        self.assert_fails(run(*watch), 2, "--exec needs --reader NAME or --cursor-file FILE.*add --from end")
+        self.assert_fails(run(*watch), 2, "--exec needs --reader NAME or --cursor-file FILE.*add --from start or --from end")
         for start, first in (["--from", "end"], 9), (["-n", 1], 8), (["--reader", "x"], 1), (["--cursor-file", self.cursor], 1):
             self.assertEqual(self.run_ok(*watch, *start), lines(numbered(first, 8)))
 
@@ -100,7 +106,8 @@ class Positions(ReadingTest):
             for options in [], ["--grep", "message"], ["--reader", "x", "--exec", "cat"]:
                 self.cursor.write_bytes(kept)
                 self.assertEqual(self.run_ok("read", where, "--cursor-file", self.cursor, "--raw", *options), lines(numbered(8, 10)))
-            self.assert_fails(run("read", where, "--cursor-file", lost), 1, f"go on at sequence 9.*remove {lost} and use --sequence 9..")
+            self.assert_fails(run("read", where, "--cursor-file", lost), 1,
+                              f"go on at sequence 9.*remove {lost} and use --sequence 9..")
         lost.unlink()
         self.assertEqual(self.run_ok("read", ring.data, "--cursor-file", lost, "--raw", "--sequence", "9.."), lines(numbered(9, 10)))
 

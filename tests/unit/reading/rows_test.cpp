@@ -4,7 +4,6 @@
 #include <boost/test/unit_test.hpp>
 
 #include "common/text/utc_time.hpp"
-#include "features/reading/commands/time_text.hpp"
 #include "ring/core/output_format.hpp"
 
 using namespace anel;
@@ -74,25 +73,6 @@ BOOST_AUTO_TEST_CASE(a_raw_line_feed_inside_a_message_is_reported_as_damage) {
             const auto damaged = std::string{text}.insert(at, "\n");
             BOOST_TEST(!RowWriter{RowFormat::raw}.append(rows, {{2}, noon, 0, {7}, 1, damaged}), damaged);
         }
-    }
-}
-
-BOOST_AUTO_TEST_CASE(times_are_parsed_with_a_time_zone_or_relative_to_now) {
-    for (const auto* text : {"2026-12-26T12:00:00Z", "2026-12-26 12:00 UTC", "2026-12-26T09:00:00-03:00",
-                             "2026-12-26t17:30:00.000+0530"}) {
-        BOOST_TEST((parse_time(text, 0) == noon), text);
-    }
-    BOOST_TEST((parse_time(utc_text(noon + 250), 0) == noon + 250));
-    for (const auto* text : {"-10m", "10m", "600sec", "10 minutes ago"})
-        BOOST_TEST((parse_time(text, noon) == noon - 600'000'000), text);
-    const auto new_year = parse_time("2027-01-01 09:00", 0).value();
-    BOOST_TEST((parse_time("today", new_year) == parse_time("2027-01-01", 0)));
-    BOOST_TEST((parse_time("yesterday", new_year) == parse_time("2026-12-31", 0)));
-    BOOST_TEST((parse_time("08:30", new_year) == parse_time("2027-01-01 08:30", 0)));
-    BOOST_TEST((parse_time("-99999w", noon) == 1));
-    for (const auto* text : {"", "-", "10ms", "1 month ago", "-10", "2026-02-30", "2026-12-26 24:00",
-                             "2026-12-26 12:00+99:99", "24:00", "tomorrow"}) {
-        BOOST_TEST(!parse_time(text, noon), text);
     }
 }
 

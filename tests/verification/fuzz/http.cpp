@@ -8,6 +8,7 @@
 
 #include "client/tools/gateway/body.hpp"
 #include "common/base/descriptor.hpp"
+#include "common/text/encoding.hpp"
 #include "common/text/escape.hpp"
 #include "features/monitoring/page_server.hpp"
 #include "tests/verification/fuzz/target.hpp"
@@ -103,8 +104,10 @@ void read_body(BytesView input) {
     if (const auto lines = messages_of_body(body, {Split::lines}, bytes_max)) {
         std::string joined;
         for (const auto& line : *lines) joined.append(line).push_back('\n');
-        require(joined == body || joined == body + "\n" || body.find(command::piece_mark_prefix) != body.npos,
-                "the lines are the body");
+        const bool is_clean = body.find_first_of("\r\xef\xfe\xff") == body.npos;
+        require(
+            joined == body || joined == body + "\n" || !is_clean || body.find(command::piece_mark_prefix) != body.npos,
+            "the lines are the body");
     }
     const auto parsed = nlohmann::json::parse(body, nullptr, false);
     const bool is_plain = body.find('\0') == body.npos && !body.starts_with('\xef');  // nlohmann skips these
@@ -112,14 +115,14 @@ void read_body(BytesView input) {
         const auto split = messages_of_body(body, {Split::array, key}, bytes_max);
         const auto* array = key.empty() ? &parsed : parsed.contains(key) ? &parsed.at(key) : nullptr;
         require(split || !key.empty() || !parsed.is_array() || !is_plain, "a valid array is accepted");
-        if (!split) continue;
+        if (!split || Utf16Decoder::for_input(body)) continue;
         for (const auto& one : *split) require(one.find('\n') == one.npos, "an element is one line");
         if (parsed.is_discarded()) {
             const bool has_control =
                 std::ranges::any_of(body, [](char byte) { return (byte & 0xe0) == 0 && byte != '\n'; });
             require(has_control || body.find_first_of("NIeE\\") != body.npos || body.size() > 300 || !is_utf8(body),
                     "invalid JSON is refused");
-        } else if (key.empty() || body.find('\\') == body.npos) {  // a key with escapes is another key to us
+        } else {
             auto elements = nlohmann::json::array();
             for (const auto& one : *split) elements.push_back(nlohmann::json::parse(one));
             require(array != nullptr && elements == *array, "the messages are the elements");

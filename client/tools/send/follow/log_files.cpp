@@ -298,7 +298,7 @@ Result<void> LogFiles::handle_change(FollowedFile& file) {
     file.zeros_from = file.file.stamp.bytes;
     if (!file.reader) {
         // An unsupported compression format is reported later, during the file's turn.
-        const auto archive = Decompressor::open(file.descriptor->get(), file.name());
+        const auto archive = UnpackedInput::of_archive(file.descriptor->get(), file.name());
         if (!archive && archive.error().code != ErrorCode::unsupported) return tl::unexpected{archive.error()};
         const bool is_archive = archive && *archive != nullptr;
         if (is_archive != entry.is_archive && !entry.has_position()) {

@@ -116,7 +116,6 @@ int report(const doctor::Findings& findings, const DoctorOptions& options) {
 
 int run_doctor(const DoctorOptions& options, CheckLedger check_ledger) {
     const auto timeout_ms = timeout_ms_of(options.timeout_s);
-    if (!timeout_ms) return fail("doctor", timeout_ms.error());
     const auto variables = variables_of(options);
     const auto nodes = settings_of(options, variables);
     if (!nodes) return fail("doctor", nodes.error().message(), exit_usage);
@@ -140,7 +139,7 @@ int run_doctor(const DoctorOptions& options, CheckLedger check_ledger) {
     }
     for (const auto& line : unknown) findings.push_back({doctor::Level::warn, "settings", "variables", line});
     for (auto& one : doctor::check_secret_key(settings->data)) findings.push_back(std::move(one));
-    for (auto& one : doctor::check_network(*nodes, *clients, *access, *timeout_ms)) {
+    for (auto& one : doctor::check_network(*nodes, *clients, *access, timeout_ms)) {
         findings.push_back(std::move(one));
     }
     if (!settings->ledger.empty()) findings.push_back(check_ledger(*settings));

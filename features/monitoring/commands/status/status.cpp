@@ -44,7 +44,7 @@ struct StatusOptions {
     std::string folder;  ///< empty unless it is on the command line
     std::string key_file;
     double timeout_s = 2;
-    int interval_ms = 1000;
+    std::uint64_t interval_ms = 1000;
 
     [[nodiscard]] std::string data() const { return folder.empty() ? default_data_folder() : folder; }
 };
@@ -266,15 +266,12 @@ bool all_serve(const ChosenRing& ring, const std::vector<NodeAnswer>& answers) {
 int run(const StatusOptions& options) {
     if (const auto entered = enter_data_folder(options.data()); !entered) return fail("status", entered.error());
     const auto timeout_ms = timeout_ms_of(options.timeout_s);
-    if (!timeout_ms) return fail("status", timeout_ms.error());
-    if (options.interval_ms <= 0)
-        return fail("status", invalid_value("--interval-ms", options.interval_ms, "at least 1").value());
     const auto access = status_access(options.data(), options.key_file);
     if (!access) return fail("status", access.error().message(), exit_usage);
-    if (options.watch) return watch(options, *timeout_ms, *access);
-    const auto ring = ring_to_ask(options, *timeout_ms);
+    if (options.watch) return watch(options, timeout_ms, *access);
+    const auto ring = ring_to_ask(options, timeout_ms);
     if (!ring) return fail("status", ring.error());
-    const auto answers = ask_ring(*ring, *timeout_ms, *access);
+    const auto answers = ask_ring(*ring, timeout_ms, *access);
     if (options.page || options.search) return print_pages(options, answers);
     const auto health = health_of(answers);
     if (options.json) print_json(answers_as_json(answers, health));
@@ -302,7 +299,8 @@ Command status_command() {
         .excludes = {"--healthy", "--watch", "--page"};
     add_folder_argument(command, options->folder);
     add_key_option(command, options->key_file);
-    auto& interval = command.add("--interval-ms", &options->interval_ms, "Refresh interval for --watch", "MS");
+    auto& interval =
+        command.add("--interval-ms", in_milliseconds(&options->interval_ms, 1), "Refresh interval for --watch", "MS");
     interval.show_default = true;
     interval.needs = "--watch";
     add_timeout_option(command, options->timeout_s, "How long to wait for each node to respond");

@@ -55,9 +55,10 @@ public:
         if (rotation.bytes != 0 || rotation.seconds != 0) return {};
         return read_failure(
             ReadFault::unreadable,
-            fmt::format("nothing was exported, because this log never rotates by itself, and output.txt "
-                        "has all its messages. Run anel rotate {} first, or use anel read --json",
-                        shell_word(flags_.folder)));
+            fmt::format(
+                "nothing was exported, because this log never rotates by itself, and output.txt "
+                "has all its messages. Run anel rotate {} first, while its ring is running, or use anel read --json",
+                shell_word(flags_.folder)));
     }
 
     void print_remaining() const {

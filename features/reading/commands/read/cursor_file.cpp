@@ -4,12 +4,11 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <array>
-
 #include "common/files/durable_file.hpp"
 #include "common/files/file_lock.hpp"
 #include "common/files/privilege.hpp"
 #include "common/text/lines.hpp"
+#include "common/text/small_file.hpp"
 
 namespace anel::command {
 namespace {
@@ -38,11 +37,10 @@ Result<CursorFile> CursorFile::open(std::filesystem::path path) {
     if (lock_file(file.locked_.get(), LockKind::exclusive) == Lock::busy) return refuse(in_use);
     // Check that we locked the current file, because another reader may have replaced it since we opened it.
     if (status_at(AT_FDCWD, path.c_str()).value_or(FileStatus{}).inode != own.inode) return refuse(in_use);
-    std::array<std::byte, 128> bytes{};
-    const auto got = read_at(file.locked_.get(), bytes, 0, "it");
-    if (!got) return refuse(got.error().message());
-    if (*got == 0) return file;
-    auto text = as_text(bytes).substr(0, *got);
+    const auto saved = read_small_file(file.locked_.get(), "it");
+    if (!saved) return refuse(saved.error().code == ErrorCode::io_failed ? saved.error().message() : no_cursor);
+    std::string_view text = *saved;
+    if (text.empty()) return file;
     file.found_ = parse_cursor(take_until('\n', text));
     if (!file.found_ || !text.empty()) return refuse(no_cursor);
     return file;

@@ -69,18 +69,16 @@ Result<void> choose_sequences(std::string_view text, Selection& selection) {
 
 Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {
     auto& selection = options.selection;
-    selection.search = {ANEL_TRY(choose_time("--since", flags.since)), ANEL_TRY(choose_time("--until", flags.until)),
-                        flags.offset.value_or(0)};
-    if (selection.search.is_late(selection.search.since)) return misuse("--since is later than --until");
+    selection.search = ANEL_TRY(choose_period(flags.since, flags.until));
+    selection.search.offset = flags.offset.value_or(0);
     const bool is_relative = flags.since || flags.offset || options.last_messages || flags.from == "end";
     const bool is_absolute = flags.from == "start" || flags.sequence;
     // A saved position begins at the oldest message, so that losing it repeats messages instead of skipping them.
     const bool has_start = is_relative || is_absolute || flags.cursor || flags.cursor_file || flags.reader;
     if (selection.follow && !has_start && flags.exec) {
         return misuse(
-            "--exec needs --reader NAME or --cursor-file FILE, or each restart would skip messages. To forward only "
-            "new "
-            "ones anyway, add --from end");
+            "--exec needs --reader NAME or --cursor-file FILE, or each restart would skip messages. To forward "
+            "without saving a position, add --from start or --from end");
     }
     if (flags.from == "end" || (selection.follow && !has_start)) selection.start = Selection::End{};
     if (flags.offset == 0U) selection.start = Sequence{1};
@@ -93,6 +91,7 @@ Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {
         return misuse("--reader '{}': {}", *flags.reader, good.error().message());
     options.reader = flags.reader.value_or("");
     if (cursor || options.cursor_file) selection.resume(cursor);
+    options.has_other_start = flags.cursor || !flags.from.empty() || (is_relative && flags.reader);
     if (cursor || (is_absolute && !is_relative)) options.truth = Truth::reader;
     if (flags.until_end) selection.follow = false;
     return {};
@@ -132,9 +131,6 @@ Result<void> choose_output(const ReadFlags& flags, ReadOptions& options) {
         forward.skipped.push_back(*after);
     }
     if (forward.messages_max == 0) return invalid_value("--batch-messages", 0, "at least 1");
-    if (forward.bytes_max == 0 || forward.bytes_max > 1U << 30U)
-        return invalid_value("--batch-bytes", forward.bytes_max, fmt::format("between 1 and {}", 1U << 30U));
-    if (forward.delay_ms > 86'400'000) return invalid_value("--batch-ms", forward.delay_ms, "at most 86400000");
     return {};
 }
 
@@ -257,15 +253,16 @@ void add_output_options(Command& command, ReadFlags& flags) {
              "COMMAND")
         .excludes = {"--position"};
     command.add("--skip", &flags.skip, "Do not forward the message with this key; repeatable", "KEY").needs = "--exec";
-    const auto add_limit = [&](const char* name, std::uint64_t& limit, const char* help) {
-        auto& option = command.add(name, &limit, help, "N");
+    const auto add_limit = [&](const char* name, const Destination& limit, const char* help) {
+        auto& option = command.add(name, limit, help, "N");
         option.show_default = true;
         option.needs = "--exec";
     };
     auto& forward = flags.options.forward;
-    add_limit("--batch-messages", forward.messages_max, "Maximum messages per batch");
-    add_limit("--batch-bytes", forward.bytes_max, "Maximum bytes per batch; a larger message gets its own batch");
-    add_limit("--batch-ms", forward.delay_ms, "Maximum time to wait for a batch to fill");
+    add_limit("--batch-messages", &forward.messages_max, "Maximum messages per batch");
+    add_limit("--batch-bytes", in_bytes(&forward.bytes_max, 1, 1U << 30U),
+              "Maximum bytes per batch; a larger message gets its own batch");
+    add_limit("--batch-ms", in_milliseconds(&forward.delay_ms, 0), "Maximum time to wait for a batch to fill");
 }
 
 Command reading_command(const char* name, const char* summary, bool follow) {
@@ -280,13 +277,15 @@ Command reading_command(const char* name, const char* summary, bool follow) {
     command.add("--sequence", &flags->sequence, "Select messages by sequence number", "N|N..M|N..");
     command.add("--since", &flags->since,
                 fmt::format("Start at this time, by the ring's clock. Examples: {}", time_forms), "TIME");
-    command.add("--until", &flags->until, "Stop after this time, by the ring's clock", "TIME");
+    command.add("--until", &flags->until,
+                "Stop after this minute or second, by the ring's clock; a date means midnight", "TIME");
     command.add("-n", &options.last_messages, "Start with the last N matching messages", "N");
     add_filter_options(command, *flags);
-    command.add("--offset", &flags->offset, "Start at the first message at or after this byte offset", "BYTES");
+    command.add("--offset", in_bytes(&flags->offset, 0, std::uint64_t{1} << 60U),
+                "Start at the first message at or after this byte offset", "BYTES");
     auto& from = command.add("--from", &flags->from,
                              fmt::format("Start at the oldest message, or after the newest (default: {})",
-                                         follow ? "end, but start with --reader or --cursor-file" : "start"));
+                                         follow ? "end; with --reader or --cursor-file, start" : "start"));
     from.one_of = {"start", "end"};
     from.excludes = {"--sequence", "--since", "-n", "--offset"};
     command.add("--cursor", &flags->cursor, "Start after this cursor, overriding other options", "CURSOR");

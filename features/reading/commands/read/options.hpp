@@ -44,6 +44,7 @@ struct ReadOptions {
     std::optional<CursorFile> cursor_file;
     std::string reader;  ///< the name under which the cursor is committed, if any
     Truth truth = Truth::name;
+    bool has_other_start = false;  ///< one that would keep --sequence from taking effect
 
     [[nodiscard]] bool forwards() const { return !forward.command.empty(); }
     [[nodiscard]] bool saves_position() const { return cursor_file || !reader.empty(); }

@@ -14,7 +14,8 @@ int report_read_error(const ReadOptions& options, const ReadError& error, bool h
     const auto* use = options.reader.empty() || options.cursor_file ? "use" : "run the command once with";
     auto text = error.text;
     if (error.resume.value != 0) {
-        text += fmt::format(". To continue past this point, {}{} --sequence {}..", forget, use, error.resume.value);
+        text += fmt::format(". To continue past this point, {}{} --sequence {}..{}", forget, use, error.resume.value,
+                            options.has_other_start ? " in place of its start" : "");
     } else if (error.fault == ReadFault::other_ledger || error.fault == ReadFault::other_history) {
         text += fmt::format(". To continue, {}choose a position with --sequence{}", forget,
                             options.reader.empty() ? " or --since" : "");

@@ -19,6 +19,12 @@ ReadResult<void> SavedPosition::resume(Selection& selection) {
     if (!named_) return {};
     ANEL_TRY(await([&](auto wait) { return named_->fetch(wait); }));
     selection.resume(named_->start());
+    // A cursor is routinely a little ahead of its name, but a sequence may be left over from the first run.
+    const auto* first = std::get_if<Sequence>(&selection.start);
+    if (const auto& at = named_->committed(); first != nullptr && at && at->sequence.next() < *first) {
+        warn_(fmt::format("--sequence makes the reader {} skip {}", named_->name(),
+                          sequences_text(at->sequence.next(), {first->value - 1})));
+    }
     return {};
 }
 
