@@ -1,4 +1,5 @@
 #include "common/http/client.hpp"
+#include "common/os/address.hpp"
 
 #include <fmt/format.h>
 
@@ -48,6 +49,9 @@ private:
 
     Result<void> shake_hands(const std::string& host) {
         if (SSL_set1_host(stream_.tls(), host.c_str()) != 1) return unreachable("not a valid name");
+        // A server may choose its certificate by this name, which must not be an address (RFC 6066, section 3).
+        if (auto name = host; !is_numeric_host(name))
+            SSL_ctrl(stream_.tls(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data());
         stream_.handshake(asio::ssl::stream_base::client, record_);
         const bool has_succeeded = await();
         const auto verdict = SSL_get_verify_result(stream_.tls());

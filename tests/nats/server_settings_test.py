@@ -4,6 +4,7 @@ import functools
 import http.server
 import json
 import os
+import pathlib
 import random
 import re
 import subprocess
@@ -14,6 +15,7 @@ import unittest
 from tests.nats.cluster import HERE, NatsCluster, NatsRing, Ring, find_server
 from tests.nats.credentials import Nkey, certificate, operator_and_creds
 from tests.support.process import BINARIES, TIMEOUT, file_bytes, main, push_text, wait_until
+from tests.support.saved_files import as_saved
 
 
 class OneNode(NatsRing):
@@ -143,7 +145,7 @@ class ServersTest(unittest.TestCase):
             self.assert_named(ring, "cert= and key= in ANEL_LEDGER")
             ring.node.kill()
             ring.use(f"ca={authority}.pem", f"cert={client}.pem", f"key={client}.lost", scheme="tls")
-            self.assertRegex(ring.doctor(), "^fail: .*client.lost cannot be read")
+            self.assertRegex(ring.doctor(), "^fail: .*cannot read .*client.lost")
             ring.use(f"ca={authority}.pem", f"cert={client}.pem", f"key={client}.key", scheme="tls")
             self.assertRegex(ring.doctor(), "^warn: a server without a cluster stores the ledger on only one disk[^.]*$")  # and the page has answered
             ring.node.start()
@@ -219,9 +221,21 @@ class ServersTest(unittest.TestCase):
         with OneNode() as ring:
             lines, creds = operator_and_creds(payload_bytes=100_000)
             ring.serve(lines)
-            ring.use("creds=" + ring.write("user.creds", creds))
+            path = pathlib.Path(ring.folder, "user.creds")
+            ring.use(f"creds={path}")
+            for name, data in as_saved(creds.encode()).items():
+                path.write_bytes(data)
+                self.assertRegex(ring.doctor(), "^warn: a server without a cluster", name)
             ring.node.start()
             self.assertEqual(ring.send_large().returncode, 0)
+
+    def test_a_password_and_a_token_are_percent_decoded_exactly_once(self):
+        for lines, login in ('user: "a@b", password: "c,d:%41"', "a%40b:c%2Cd:%2541@"), ('token: "c,d:%41"', "c%2Cd%3A%2541@"):
+            with OneNode() as ring:
+                ring.serve(f"authorization {{ {lines} }}")
+                ring.use(login=login)
+                ring.node.start()
+                push_text(ring, 0, "hello")
 
     def test_the_documented_nats_permissions_are_sufficient(self):
         with OneNode() as ring:

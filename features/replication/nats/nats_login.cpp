@@ -1,21 +1,22 @@
 #include "features/replication/nats/nats_login.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <openssl/evp.h>
 
 #include <array>
 #include <atomic>
 #include <boost/crc.hpp>
-#include <cerrno>
 #include <csignal>
 #include <cstring>
-#include <fstream>
 #include <optional>
 #include <sstream>
 #include <vector>
 
 #include "common/base/try.hpp"
+#include "common/http/url.hpp"
 #include "common/os/periodic_thread.hpp"
+#include "common/text/small_file.hpp"
 #include "features/replication/nats/nats.hpp"
 
 namespace anel {
@@ -77,21 +78,45 @@ Result<void> check_loaded(natsStatus status) {
                                      last_nats_error(status)));
 }
 
-/// Checks that the file contains credentials before passing it to libnats, which would otherwise send arbitrary file
-/// contents to the server as a JWT.
-Result<void> set_credentials(natsOptions* options, const std::string& path) {
-    std::ifstream file{path};
-    bool has_jwt = false;
+/// libnats would read the file itself, without a limit, and send whatever it contains to the server as a JWT.
+/// @param credentials  must outlive each login with these options
+Result<void> set_credentials(natsOptions* options, const std::string& path, NatsCredentials& credentials) {
+    credentials = {};
+    std::istringstream words{read_small_file(path, O_NONBLOCK).value_or("")};
     std::optional<std::string> nkey;
-    for (std::string word; !nkey && file >> word;) {
-        has_jwt = has_jwt || word.starts_with("JWT---");
+    for (std::string word; !nkey && words >> word;) {
+        if (word.starts_with("JWT---") && credentials.jwt.empty()) words >> credentials.jwt;
         nkey = public_nkey_of(word);
+        if (nkey) credentials.seed = word;
     }
     if (!nkey)
         return unusable_file(
             fmt::format("{} contains no nkey seed; specify a .creds file, or a file with a user's seed (SU...)", path));
-    return check_loaded(has_jwt ? natsOptions_SetUserCredentialsFromFiles(options, path.c_str(), nullptr)
-                                : natsOptions_SetNKeyFromSeed(options, nkey->c_str(), path.c_str()));
+    const auto give_jwt = [](char** jwt, char**, void* closure) {
+        *jwt = ::strdup(static_cast<const NatsCredentials*>(closure)->jwt.c_str());  // libnats frees it
+        return *jwt == nullptr ? NATS_NO_MEMORY : NATS_OK;
+    };
+    const auto sign = [](char**, unsigned char** signature, int* bytes, const char* nonce, void* closure) {
+        return nats_Sign(static_cast<const NatsCredentials*>(closure)->seed.c_str(), nonce, signature, bytes);
+    };
+    return check_loaded(credentials.jwt.empty() ? natsOptions_SetNKey(options, nkey->c_str(), sign, &credentials)
+                                                : natsOptions_SetUserCredentialsCallbacks(
+                                                      options, give_jwt, &credentials, sign, &credentials));
+}
+
+/// Passes the login separately, because libnats decodes `%` in a URL only since version 3.9.
+natsStatus set_server(natsOptions* options, std::string_view server) {
+    const auto host = without_login(server);
+    const auto scheme = server.substr(0, server.find("://") + 3);
+    auto login = server.substr(scheme.size(), server.size() - scheme.size() - host.size());
+    login = login.substr(0, login.rfind('@'));
+    const auto decoded = [](std::string_view text) { return percent_decoded(text).value_or(std::string{text}); };
+    const bool is_token = login.find(':') == std::string_view::npos;
+    const auto first = decoded(take_until(':', login));
+    // libnats treats an empty text as none.
+    natsOptions_SetToken(options, is_token ? first.c_str() : "");
+    natsOptions_SetUserInfo(options, is_token ? "" : first.c_str(), decoded(login).c_str());
+    return natsOptions_SetURL(options, fmt::format("{}{}", scheme, host).c_str());
 }
 
 Result<NatsOptions> nats_options_for(const EngineAddress& address) {
@@ -113,7 +138,6 @@ Result<NatsOptions> nats_options_for(const EngineAddress& address) {
         const auto& key = address.key.empty() ? address.cert : address.key;
         ANEL_TRY(check_loaded(natsOptions_LoadCertificatesChain(made, address.cert.c_str(), key.c_str())));
     }
-    if (!address.creds.empty()) ANEL_TRY(set_credentials(made, address.creds));
     return options;
 }
 
@@ -147,7 +171,7 @@ Result<NatsHandle> log_in(natsOptions* options, const std::string& server, std::
     natsOptions_SetWriteDeadline(options, 2 * timeout.count());
     natsConnection* made = nullptr;
     const auto deadline = std::chrono::steady_clock::now() + timeout * 9 / 10;
-    auto status = natsOptions_SetURL(options, server.c_str());
+    auto status = set_server(options, server);
     // libnats allows the timeout twice: for the TCP connection, and for the login.
     if (status == NATS_OK) status = connect_within(2 * timeout, options, &made);
     NatsHandle handle{made};
@@ -162,7 +186,9 @@ Result<NatsHandle> log_in(natsOptions* options, const std::string& server, std::
     };
     if (status == NATS_CONNECTION_AUTH_FAILED) return refused("check the password, token or creds= in ANEL_LEDGER");
     if (status == NATS_SECURE_CONNECTION_WANTED)
-        return refused("ANEL_LEDGER requires TLS, but this server does not offer it");
+        return refused(
+            "ANEL_LEDGER requires TLS, so the server must require it too; check its tls block, and remove "
+            "allow_non_tls");
     if (status == NATS_SSL_ERROR) {
         return refused(
             "check ca=, cert= and key= in ANEL_LEDGER, and that the server's certificate matches its host name");
@@ -182,15 +208,18 @@ Result<NatsHandle> log_in(natsOptions* options, const std::string& server, std::
 }  // namespace
 
 Result<NatsHandle> NatsLogin::to(const std::string& server, std::chrono::milliseconds timeout) {
-    std::ostringstream files;
+    std::string files;
     for (const auto& path : {address_.ca, address_.cert, address_.key, address_.creds}) {
-        if (path.empty()) continue;
-        const std::ifstream file{path};
-        if (!file) return unusable_file(fmt::format("{} cannot be read: {}", path, std::strerror(errno)));
-        files << file.rdbuf();
+        const auto text = path.empty() ? "" : read_small_file(path, O_NONBLOCK);
+        if (!text) return unusable_file(text.error().message());
+        files += *text;
     }
-    if (std::exchange(files_, files.str()) != files.view()) options_.reset();
-    if (!options_) options_ = ANEL_TRY(nats_options_for(address_));
+    if (std::exchange(files_, files) != files) options_.reset();
+    if (!options_) {
+        auto options = ANEL_TRY(nats_options_for(address_));
+        if (!address_.creds.empty()) ANEL_TRY(set_credentials(options.get(), address_.creds, credentials_));
+        options_ = std::move(options);
+    }
     auto handle = log_in(options_.get(), server, timeout);
     if (!handle) options_.reset();  // the system's CAs may have changed
     if (handle && *handle && !ANEL_TRY(refuses_strangers(server, timeout))) return NatsHandle{};

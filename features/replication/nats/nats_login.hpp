@@ -11,6 +11,12 @@
 
 namespace anel {
 
+/// What a `creds` file holds. The JWT is empty for a plain nkey.
+struct NatsCredentials {
+    std::string jwt;
+    std::string seed;
+};
+
 /// Not thread-safe.
 class NatsLogin {
 public:
@@ -29,8 +35,9 @@ public:
 
 private:
     EngineAddress address_;
-    NatsOptions options_;  ///< reused while the files stay the same, because loading the system's CAs is slow
-    std::string files_;    ///< the text from which the options were made
+    NatsCredentials credentials_;  ///< libnats asks for them at each login
+    NatsOptions options_;          ///< reused while the files stay the same, because loading the system's CAs is slow
+    std::string files_;            ///< the text from which the options were made
 };
 
 }  // namespace anel

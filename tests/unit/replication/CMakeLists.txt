@@ -4,6 +4,6 @@ target_link_libraries(unit_replication PRIVATE ring_replication ring_extras fail
 anel_test(replication TIER full SANITIZED ASAN TSAN COMMAND ${in_memory} $<TARGET_FILE:unit_replication>)
 target_sources(unit_replication PRIVATE growing_timeout_test.cpp migrate_test.cpp diverged_log_test.cpp refetch_test.cpp)
 if(NATS_INCLUDE_DIR AND NATS_LIBRARY)
-  target_sources(unit_replication PRIVATE slow_nats_test.cpp)
+  target_sources(unit_replication PRIVATE https_test.cpp slow_nats_test.cpp)
   target_include_directories(unit_replication SYSTEM PRIVATE ${NATS_INCLUDE_DIR})
 endif()

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <fmt/format.h>
-#include <netinet/in.h>
 #include <poll.h>
 #include <sys/socket.h>
 
@@ -16,8 +15,7 @@
 #include <sstream>
 #include <thread>
 
-#include "common/base/assert.hpp"
-#include "common/base/descriptor.hpp"
+#include "tests/unit/replication/listener.hpp"
 
 namespace anel::testing {
 
@@ -31,14 +29,7 @@ public:
     using Respond = std::function<Response(std::string_view subject)>;
 
     explicit FakeNats(Respond respond) : respond_{std::move(respond)} {
-        sockaddr_in address{};
-        address.sin_family = AF_INET;
-        address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-        socklen_t size = sizeof address;
-        auto* any = reinterpret_cast<sockaddr*>(&address);
-        ANEL_ASSERT(bind(listener_.get(), any, size) == 0 && listen(listener_.get(), 8) == 0);
-        ANEL_ASSERT(getsockname(listener_.get(), any, &size) == 0);
-        address_ = fmt::format("127.0.0.1:{}", ntohs(address.sin_port));
+        address_ = fmt::format("127.0.0.1:{}", listen_on_loopback(listener_));
         thread_ = std::jthread{[this](const std::stop_token& stop) { accept_all(stop); }};
     }
 
