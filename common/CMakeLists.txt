@@ -14,7 +14,8 @@ endif()
 add_library(common_system STATIC
   cli/arguments.cpp cli/command.cpp cli/console.cpp cli/quantity.cpp
   files/durable_file.cpp files/env.cpp files/file_lock.cpp files/files.cpp files/folder.cpp files/folder_errors.cpp
-  files/folder_lock.cpp files/mapped_page.cpp files/path_walk.cpp files/permissions.cpp files/power_cut_risk.cpp files/privilege.cpp
+  files/folder_lock.cpp files/folder_version.cpp
+  files/mapped_page.cpp files/path_walk.cpp files/permissions.cpp files/power_cut_risk.cpp files/privilege.cpp
   files/bad_blocks.cpp files/remove_tree.cpp
   hash/crc32c.cpp hash/sha256.cpp
   os/address.cpp os/cgroup.cpp os/log.cpp os/log_writer.cpp os/optional_program.cpp os/systemd.cpp os/worker.cpp)

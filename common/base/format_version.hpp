@@ -24,13 +24,12 @@ namespace anel {
                    "do not modify it; upgrade Anel");
 }
 
-/// Returns an `unsupported` error for a ledger from before the first release.
+/// Returns an `unsupported` error for a ledger that has to be migrated.
 /// @param what  the name of the folder or stream
-/// @param start_anew  the steps that lead to a new ledger
-[[nodiscard]] inline tl::unexpected<Error> older_format(std::string_view what, std::string_view start_anew) {
-    return failure(ErrorCode::unsupported,
-                   fmt::format("{} was created by an older version of Anel, whose format is no longer supported", what),
-                   fmt::format("output.txt is still readable as plain text. To start anew, {}", start_anew));
+/// @param steps  how to migrate it
+[[nodiscard]] inline tl::unexpected<Error> older_format(std::string_view what, std::string steps) {
+    return failure(ErrorCode::unsupported, fmt::format("{} was created by an older version of Anel", what),
+                   std::move(steps));
 }
 
 /// A text format that is identified by its first line, such as "anel signer 1".

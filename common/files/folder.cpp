@@ -11,16 +11,16 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstring>
 #include <string>
 #include <vector>
 
 #include "common/files/durable_file.hpp"
 #include "common/files/errors.hpp"
-#include "common/files/file_header.hpp"
 #include "common/files/folder_errors.hpp"
+#include "common/files/folder_version.hpp"
 #include "common/files/mapped_page.hpp"
 #include "common/files/privilege.hpp"
-#include "common/protocol/format.hpp"
 
 namespace anel {
 namespace {
@@ -106,33 +106,6 @@ Result<void> check_parts(const Folders& folders) {
     return check_tree(folders, folders.path / ledger_folder);
 }
 
-/// The header of `.anel/ledger`, as far as it tells which version wrote the folder.
-struct LedgerStart {
-    std::array<char, 8> magic{};
-    std::uint32_t version = folder_version;
-    std::uint32_t crc = 0;
-    std::uint64_t id = 0;
-    OutputFormat format = OutputFormat::classic;
-    std::array<std::byte, ledger_header_bytes - 28> rest{};
-};
-static_assert(sizeof(LedgerStart) == ledger_header_bytes);
-
-/// Returns the defaults if there is no such header.
-LedgerStart read_ledger_start(const Folders& folders) {
-    constexpr auto name = ".anel/ledger";
-    const Descriptor file{open_at(folders.data.get(), name, O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
-    if (!file.valid()) return {};
-    const auto start = read_header<LedgerStart>(file.get(), MappedPage::bytes, name);
-    return start && start->magic == ledger_magic ? *start : LedgerStart{};
-}
-
-/// The format decides, because an old ledger got today's version with its first idempotency key. The checksum covers
-/// the format but not the version, so one flipped bit in either never makes a current ledger look old.
-bool is_old(const LedgerStart& start) {
-    if (start.version > folder_version) return false;
-    return start.crc == crc_of_header(start) ? start.format < OutputFormat::classic : start.version < folder_version;
-}
-
 }  // namespace
 
 tl::unexpected<Error> unusable(std::string cause, Hint hint) {
@@ -148,17 +121,6 @@ bool is_mount(int folder, const std::string& name) {
 bool is_on_share(const std::filesystem::path& path) {
     struct statfs system{};
     return ::statfs(reachable(path).c_str(), &system) == 0 && unfit_name(static_cast<long>(system.f_type)) != nullptr;
-}
-
-bool has_old_ledger(const Folders& folders) { return is_old(read_ledger_start(folders)); }
-
-Result<void> check_folder_version(const Folders& folders) {
-    const auto start = read_ledger_start(folders);
-    ANEL_TRY(check_not_newer(start.version, folder_version, (folders.path / ".anel/ledger").string()));
-    if (!is_old(start)) return {};
-    const auto name = folders.path.string();
-    return older_format(name,
-                        fmt::format("use another folder, or save the output files and run anel reset --yes {}", name));
 }
 
 Result<Folders> open_data_folder(const std::filesystem::path& path, std::optional<long> magic, OldLedger old_ledger) {
@@ -191,7 +153,7 @@ Result<Folders> open_data_folder(const std::filesystem::path& path, std::optiona
                         kind),
             "move it to a local file system (with Docker: a named volume)");
     }
-    if (old_ledger == OldLedger::refuse || !has_old_ledger(folders)) ANEL_TRY(check_folder_version(folders));
+    if (old_ledger == OldLedger::refuse || !old_format_of(folders)) ANEL_TRY(check_folder_version(folders));
     if (status_at(fd, mirror_state_name)) {
         return unusable(
             fmt::format("{} is the target of anel mirror, not a data folder", name),

@@ -35,9 +35,6 @@ struct Folders {
 /// it. 9p is not detected, because it reports the host's file system type.
 [[nodiscard]] bool is_on_share(const std::filesystem::path& path);
 
-/// Whether the folder has a ledger from before the first release, which no program can read any more.
-[[nodiscard]] bool has_old_ledger(const Folders& folders);
-
 /// Fails with `unsupported` if the folder has an old ledger or one of a later release. Call this before modifying it.
 /// LedgerFile::open() reports any other problem with the ledger file.
 [[nodiscard]] Result<void> check_folder_version(const Folders& folders);

@@ -5,7 +5,7 @@
 
 namespace anel {
 
-/// The numbers are stored in `.anel/ledger`. Development versions used 0 and 1 (see has_old_ledger()).
+/// The numbers are stored in `.anel/ledger`. Formats 1 to 8 used 0 and 1 (see folder_version.hpp).
 enum class OutputFormat { classic = 2, jsonl = 3 };
 
 [[nodiscard]] constexpr bool is_jsonl(OutputFormat format) { return format == OutputFormat::jsonl; }

@@ -41,8 +41,9 @@ public:
     Sequence sequence;
     NodeId node;
     std::optional<ClientFields> client;
-    std::string_view text;   ///< the message's raw lines in the output
-    bool is_base64 = false;  ///< true if the payload is base64-encoded rather than escaped
+    std::string_view text;      ///< the message's raw lines in the output
+    bool is_base64 = false;     ///< true if the payload is base64-encoded rather than escaped
+    bool has_old_head = false;  ///< a `jsonl` line of formats 1 to 7, with `container` for `node`, and perhaps no time
 
     /// Returns the original payload. It is decoded lazily, because many readers never need it. If the encoding is
     /// invalid, returns nullopt and causes the parser's is_whole() to return false.

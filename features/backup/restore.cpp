@@ -17,6 +17,7 @@
 #include "features/backup/restore_limit.hpp"
 #include "features/repair/backup_commit.hpp"
 #include "features/repair/backup_contents.hpp"
+#include "features/repair/earlier/format_8.hpp"
 #include "features/repair/ledger_files.hpp"
 #include "ring/ledger/markers.hpp"
 
@@ -56,7 +57,7 @@ private:
         ANEL_TRY(add_target_folder(options_.backup));
         const AsCaller reading;
         backup_ = ANEL_TRY(open_folder_to_read(options_.backup));
-        ANEL_TRY(check_folder_version(backup_));
+        if (!ANEL_TRY(plan_migration(backup_))) ANEL_TRY(check_folder_version(backup_));
         if (lock_file(backup_.data.get(), LockKind::shared) == Lock::busy)
             return unusable(options_.backup.string() + " is being updated", "try again when that has finished");
         for (const auto* ledger : {ledger_folder, unfinished_ledger}) {
@@ -82,7 +83,7 @@ private:
         const auto& path = options_.folder;
         const mode_t of_backup = (permissions_of(backup_.data.get(), "") & ~mode_t{S_IWOTH}) | S_IRWXU;
         ANEL_TRY(create_target(path, options_.mode.value_or(of_backup)));
-        folder_ = ANEL_TRY(open_data_folder(path, std::nullopt));
+        folder_ = ANEL_TRY(open_data_folder(path, std::nullopt, OldLedger::allow));
         marker_ = ANEL_TRY(claim_target(folder_, unfinished_restore));
         return {};
     }
@@ -169,6 +170,7 @@ private:
 
     Result<RestoreReport> check_and_adopt() {
         const auto explain = [&](Error error) { return explained(std::move(error)); };
+        if (ANEL_TRY(plan_migration(folder_))) ANEL_TRY(migrate_format_8(options_.folder));
         ANEL_TRY(settle_restored_backup(options_.folder).map_error(explain));
         ANEL_TRY(open_inner_folders(folder_));
         ANEL_TRY(mark_left_out().map_error(explain));

@@ -8,7 +8,7 @@
 #include <fstream>
 #include <functional>
 
-#include "common/files/folder.hpp"
+#include "common/files/folder_version.hpp"
 #include "common/files/path_walk.hpp"
 #include "common/files/privilege.hpp"
 #include "features/command_support/this_machine.hpp"
@@ -64,7 +64,8 @@ struct Visitor {
 void visit_root_files(const std::filesystem::path& folder, const Visit& visit) {
     const auto folders = open_folder_to_read(folder);
     struct stat top{};
-    if (!folders || ::fstat(folders->data.get(), &top) != 0 || !check_folder_version(*folders)) return;
+    if (!folders || ::fstat(folders->data.get(), &top) != 0) return;
+    if (!check_folder_version(*folders) && !old_format_of(*folders)) return;
     const AsCaller caller;  // safe even as root, because the code below never reads file contents
     const int data = folders->data.get();
     Visitor visitor{top, visit};

@@ -15,7 +15,7 @@ struct FilesOfRoot {
 
 /// When run as root, transfers these files to the folder's owner. In the Debian package's data folder, the new owner is
 /// the package's user. Skips private files that the owner could have moved into the folder to trick root into handing
-/// them over. Does nothing if the folder has a format that this release does not support. Call this before
+/// them over. Does nothing if the folder has the format of a later release. Call this before
 /// enter_data_folder(), which drops root privileges.
 /// @return the number of files transferred
 [[nodiscard]] std::size_t chown_root_files(const std::filesystem::path& folder);

@@ -43,6 +43,19 @@ std::optional<WallTime> parse_utc_text(std::string_view text) {
 
 }  // namespace
 
+Excerpt excerpt_of(Descriptor folder, std::vector<std::string> names) {
+    std::erase_if(names, [](const std::string& name) { return !name.starts_with("output"); });
+    std::ranges::sort(names, {}, [](const std::string& name) { return std::pair{rotated_number(name), name}; });
+    Excerpt excerpt{std::move(folder), {}, {}};
+    for (const auto& name : names) {
+        const auto number = rotated_number(name).value_or(0);
+        const bool is_duplicate = !excerpt.names.empty() && excerpt.names.back() == rotated_name(number);
+        const bool is_read = name == rotated_name(number) || (name == archive_name(number) && !is_duplicate);
+        (is_read ? excerpt.names : excerpt.others).push_back(name);
+    }
+    return excerpt;
+}
+
 Result<std::optional<Excerpt>> open_excerpt(const std::filesystem::path& folder) {
     auto folders = open_folder_to_read(folder);
     if (!folders || is_named(folders->data.get(), ledger_folder).value_or(true)) return std::nullopt;
@@ -52,15 +65,7 @@ Result<std::optional<Excerpt>> open_excerpt(const std::filesystem::path& folder)
         return name == output_name || name == ".unfinished" || name.starts_with(ledger_folder);
     };
     if (std::ranges::any_of(names, is_of_ledger)) return std::nullopt;
-    std::erase_if(names, [](const std::string& name) { return !name.starts_with("output"); });
-    std::ranges::sort(names, {}, [](const std::string& name) { return std::pair{rotated_number(name), name}; });
-    Excerpt excerpt{std::move(folders->data), {}, {}};
-    for (const auto& name : names) {
-        const auto number = rotated_number(name).value_or(0);
-        const bool is_duplicate = !excerpt.names.empty() && excerpt.names.back() == rotated_name(number);
-        const bool is_read = name == rotated_name(number) || (name == archive_name(number) && !is_duplicate);
-        (is_read ? excerpt.names : excerpt.others).push_back(name);
-    }
+    auto excerpt = excerpt_of(std::move(folders->data), std::move(names));
     if (excerpt.names.empty()) return std::nullopt;
     auto lines = ExcerptLines::open(excerpt, excerpt.names.front());
     if (lines && lines->next().value_or("").starts_with("Container ")) {
@@ -78,10 +83,13 @@ std::optional<RoundText> parse_excerpt_line(std::string_view line) {
     auto rest = line;
     const auto sequence = take_field(rest, R"({"sequence":)", ',');
     const auto round = take_field(rest, R"("round":)", ',');
-    if (!sequence || *sequence == 0 || !round || !rest.starts_with(before_time) || !rest.ends_with('\n'))
-        return std::nullopt;
-    rest.remove_prefix(before_time.size());
-    const auto time = parse_utc_text(take_until('"', rest));
+    if (!sequence || *sequence == 0 || !round || !rest.ends_with('\n')) return std::nullopt;
+    std::optional<WallTime> time;
+    if (rest.starts_with(R"("container":)")) time = 0;
+    if (rest.starts_with(before_time)) {
+        rest.remove_prefix(before_time.size());
+        time = parse_utc_text(take_until('"', rest));
+    }
     if (!time) return std::nullopt;
     return RoundText{.round = {*round}, .wall_us = *time, .first = {*sequence}, .count = 1, .text = line};
 }

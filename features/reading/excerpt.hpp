@@ -19,17 +19,20 @@ namespace anel {
 
 struct Excerpt {
     Descriptor folder;
-    std::vector<std::string> names;  ///< the rotated files and archives, oldest first; never empty
+    std::vector<std::string> names;  ///< the rotated files and archives, oldest first
     /// All other files that look like output, including the archive of a file that also exists unpacked.
     std::vector<std::string> others;
 };
+
+/// Picks the output files among the `names` in a folder.
+[[nodiscard]] Excerpt excerpt_of(Descriptor folder, std::vector<std::string> names);
 
 /// Returns nullopt if the folder is not an excerpt, or cannot be listed. Fails with `bad_configuration` if its files use
 /// the `classic` format.
 [[nodiscard]] Result<std::optional<Excerpt>> open_excerpt(const std::filesystem::path& folder);
 
 /// Parses the start of a `jsonl` line. Returns the line as a round of one message without a hash, or nullopt if it is not
-/// a message.
+/// a message. The time is 0 in a line of formats 1 to 4.
 [[nodiscard]] std::optional<RoundText> parse_excerpt_line(std::string_view line);
 
 /// Reads one file of an excerpt line by line.
@@ -40,6 +43,8 @@ public:
     /// Returns the next line with its line feed, or an empty view at the end of the file. Skips the lines of spaces that
     /// recovery leaves. The view is valid until the next call. Fails with `io_failed`, also for a damaged archive.
     [[nodiscard]] Result<std::string_view> next();
+    /// Returns the offset in the file's text at which the last line ended.
+    [[nodiscard]] std::uint64_t position() const { return offset_ - (text_.size() - used_); }
 
 private:
     /// Appends more text to `text_`. Returns false at the end of the file.

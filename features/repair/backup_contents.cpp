@@ -37,6 +37,11 @@ Result<std::optional<std::string>> text_of_file(int folder, const std::string& n
 
 std::string with_checksum(std::string_view text) { return fmt::format("{}crc {}\n", text, crc32c(as_bytes(text))); }
 
+std::string line_of(const ReaderName& reader, const BackupContents::File& file) {
+    return fmt::format("reader {} {} {} {}{}\n", file.bytes, file.crc, reader.name, reader.committed_to.value,
+                       is_client_name(reader.key) ? " " + reader.key : "");
+}
+
 /// Parses a list whose checksum has been verified. Ignores unknown lines, for forward compatibility.
 void parse_list(const std::string& text, BackupContents& into) {
     std::istringstream lines{text};
@@ -160,14 +165,24 @@ Result<void> write_contents(const Folders& backup, int text, BackupContents cont
     for (const auto& [name, file] : contents.text) list += fmt::format("text {} {} {}\n", file.bytes, file.crc, name);
     const auto readers = ANEL_TRY(list_readers(backup));
     for (const auto& reader : readers) {
-        const auto file = contents.side_files[path_of(reader)];
+        list += line_of(reader, contents.side_files[path_of(reader)]);
         contents.side_files.erase(path_of(reader));
-        list += fmt::format("reader {} {} {} {}{}\n", file.bytes, file.crc, reader.name, reader.committed_to.value,
-                            is_client_name(reader.key) ? " " + reader.key : "");
     }
     for (const auto& [name, file] : contents.side_files)
         list += fmt::format("side {} {} {}\n", file.bytes, file.crc, name);
     return put_marker(backup, Marker::backup, with_checksum(list));
+}
+
+Result<void> migrate_contents(const Folders& backup) {
+    const auto text = ANEL_TRY(text_of_file(backup.anel.get(), name_of(Marker::backup))).value_or("");
+    auto list = text.substr(0, text.rfind("crc "));
+    if (text != non_replica_line && (with_checksum(list) != text || list.find("\nreader") != list.npos)) return {};
+    auto files = ANEL_TRY(list_side_files(backup));
+    const auto readers = ANEL_TRY(list_readers(backup));
+    for (const auto& reader : readers) list += line_of(reader, files[path_of(reader)]);
+    auto marker = ANEL_TRY(NewFile::create(backup.anel.get(), {.kind = "marker", .what = ".anel/backup"}));
+    ANEL_TRY(marker.append({as_bytes(with_checksum(list))}));
+    return marker.replace(name_of(Marker::backup));
 }
 
 Result<void> distrust_unverified(const Folders& backup, const Folders& copy, Sequence end) {

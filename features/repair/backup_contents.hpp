@@ -56,6 +56,11 @@ inline constexpr std::string_view readers_prefix = "readers/";
 /// Also fails with `disk_full` or `sync_failed`, or with `ledger_damaged` if the manifest is damaged.
 [[nodiscard]] Result<void> write_contents(const Folders& backup, int text, BackupContents contents);
 
+/// Rewrites the marker of a backup of format 8. Version 1.1 wrote no list, and 1.2 did not list the named readers. Does
+/// nothing if the folder is not a backup, or if the list is damaged.
+/// Also fails like list_readers(), or with `disk_full` or `sync_failed`.
+[[nodiscard]] Result<void> migrate_contents(const Folders& backup);
+
 /// Adds an `incomplete` finding for each listed item that is missing, except files deleted by `anel prune`.
 /// Also fails like list_readers().
 /// @param report  must already contain the journal's last round

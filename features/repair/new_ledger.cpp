@@ -72,8 +72,15 @@ Result<std::vector<TextSum>> accept_output(const LedgerView& old, const Folders&
     newest.identity = output.identity();
     manifest.pop_back();
     manifest.push_back(newest);
-    const auto index = ANEL_TRY(hold_index(old.folders, output.newest()));
-    ANEL_TRY(copy_text_metadata(old, fresh, manifest, index));
+    if (end.rebuild) {
+        ANEL_TRY(write_manifest(fresh.anel.get(), manifest));
+        // The ledger knows nothing about the deleted files, so it must ignore them if they are put back.
+        if (const auto oldest = ANEL_TRY(output.oldest()); oldest.number > 1)
+            ANEL_TRY(drop_index(fresh, manifest.file(oldest.number - 1), oldest));
+    } else {
+        const auto index = ANEL_TRY(hold_index(old.folders, output.newest()));
+        ANEL_TRY(copy_text_metadata(old, fresh, manifest, index));
+    }
     ANEL_TRY(end.index.write(fresh));
     std::vector<TextSum> gaps;
     for (const auto& file : manifest) {
@@ -156,7 +163,9 @@ Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& ou
     LedgerIdentity identity = old.file.identity();
     const auto purpose = id == identity.id ? CopyPurpose::take_over : CopyPurpose::adoption;
     ANEL_TRY(copy_side_files(old, fresh, purpose, end.at.sequence));
-    if (id != identity.id) {
+    if (end.rebuild) {
+        ANEL_TRY(end.rebuild(fresh));
+    } else if (id != identity.id) {
         std::shift_right(identity.ancestors.begin(), identity.ancestors.end(), 1);
         identity.ancestors.front() = {identity.id, {end.at.sequence.value - end.skipped_messages}};
     }

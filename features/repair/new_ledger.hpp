@@ -25,6 +25,9 @@ struct LedgerEnd {
     /// How many of the last sequences before `at` are only reserved for messages that the ledger has lost. Clients are
     /// told that these are lost.
     std::uint64_t skipped_messages = 0;
+    /// Set if the new ledger is rebuilt from the text, and does not descend from the old one. It writes the index and the
+    /// settings, after the old ledger's keys, settings and named readers have been copied.
+    std::function<Result<void>(const Folders& fresh)> rebuild;
 };
 
 /// Heals a new ledger that is not in place yet, and returns the idempotency keys of the copy that it was healed from.

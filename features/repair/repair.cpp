@@ -10,9 +10,12 @@
 #include "common/files/durable_file.hpp"
 #include "common/files/errors.hpp"
 #include "common/files/folder_lock.hpp"
+#include "common/files/folder_version.hpp"
 #include "common/reading/cursor.hpp"
 #include "features/repair/backup_commit.hpp"
 #include "features/repair/backup_contents.hpp"
+#include "features/repair/earlier/format_8.hpp"
+#include "features/repair/earlier/rebuild.hpp"
 #include "features/repair/new_ledger.hpp"
 #include "features/repair/record_repair.hpp"
 #include "features/repair/salvage.hpp"
@@ -21,7 +24,6 @@
 #include "features/search/word_index.hpp"
 #include "ring/core/snapshot_builder.hpp"
 #include "ring/ledger/check_start.hpp"
-#include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/last_block.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
@@ -268,42 +270,36 @@ Result<RepairReport> salvage_ledger(const Folders& folders, const BootId& boot, 
     return report;
 }
 
-/// Creates the first ledger in a folder whose output.txt already contains text.
-Result<RepairReport> adopt_without_ledger(Folders& folders, const RepairOptions& options) {
-    const auto output = ANEL_TRY(OutputReader::open(folders));
-    const auto size = output ? ANEL_TRY(output->size()) : 0;
-    if (size == 0 || options.mode != RepairMode::adopt) {
-        return unusable(
-            fmt::format("there is no ledger in {}: nothing to repair{}", options.folder.string(),
-                        size == 0 ? "" : "; use --adopt to start a new ledger after the existing text of output.txt"));
+/// Whether the folder is to become a ring of its own. Only that can open a folder of an earlier version.
+bool adopts_alone(const RepairOptions& options) { return options.mode == RepairMode::adopt && !options.keep_id; }
+
+/// Plans and applies the repair of a folder that has no ledger, or one of formats 1 to 7.
+Result<RepairReport> rebuild_ledger(Folders& folders, const BootId& boot, const RepairOptions& options) {
+    if (!adopts_alone(options)) {
+        const auto name = options.folder.string();
+        const bool has_text = status_at(folders.data.get(), output_name).value_or(FileStatus{}).bytes > 0 ||
+                              !check_no_rotated_files(folders);
+        return unusable(fmt::format("there is no ledger in {}: nothing to repair", name),
+                        has_text ? "to rebuild it from the output files, run anel repair --adopt " + name : "");
     }
-    ANEL_TRY(check_no_rotated_files(folders));
-    const auto format = options.format ? options.format : ANEL_TRY(detect_format(*output, {0, size}));
-    LedgerOptions ledger;
-    ledger.format = format.value_or(default_format);
-    ledger.settings = options.settings;
-    ledger.adopt = true;
-    if (!options.dry_run) ANEL_TRY(FileLedger::make(folders, ledger));
-    RepairReport report{VerifyReport{}};
-    report.add({.kind = FindingKind::unchecked, .bytes = {0, size}});
-    report.exact_from = report.output_bytes = size;
-    report.adopted = true;
-    report.first_ledger = ledger.format;
-    report.is_format_unknown = !format;
-    return report;
+    auto plan = ANEL_TRY(plan_rebuild(folders, options));
+    return options.dry_run ? std::move(plan.report) : rebuild(folders, std::move(plan), options, boot);
 }
 
-}  // namespace
-
-Result<RepairReport> repair(const RepairOptions& options) {
+/// Repairs any folder but one of format 8.
+Result<RepairReport> repair_folder(const RepairOptions& options) {
+    const auto old_ledger = adopts_alone(options) ? OldLedger::allow : OldLedger::refuse;
     auto folders = ANEL_TRY(options.dry_run ? open_folder_to_read(options.folder)
-                                            : open_data_folder(options.folder, std::nullopt));
+                                            : open_data_folder(options.folder, std::nullopt, old_ledger));
+    const bool is_old = adopts_alone(options) && old_format_of(folders);
     if (!options.dry_run) {
-        ANEL_TRY(settle_restored_backup(options.folder));
+        if (!is_old) ANEL_TRY(settle_restored_backup(options.folder));
         ANEL_TRY(take_exclusive_folder_lock(folders.data.get(), folders));
         ANEL_TRY(finish_replacement(folders));
     }
     const bool inner = ANEL_TRY(open_inner_folders(folders));
+    const auto boot = options.boot ? *options.boot : ANEL_TRY(this_boot());
+    if (is_old) return rebuild_ledger(folders, boot, options);
     // An interrupted backup may be the last copy. Once the operator adopts it, no later backup may clear it.
     if (inner && options.mode == RepairMode::adopt && !options.dry_run &&
         ANEL_TRY(marker_has_text(folders, Marker::unfinished, unfinished_backup)))
@@ -315,18 +311,11 @@ Result<RepairReport> repair(const RepairOptions& options) {
             "are already in use: {}. For a standalone ring, make a copy of it with anel backup, and adopt the copy",
             options.folder.string(), hints::start_on_backup));
     }
-    if (!inner && options.accept_loss) {
-        return unusable(
-            fmt::format("{} has no .anel, so its keys and sequences cannot be kept", options.folder.string()),
-            "if .anel was moved, move it back; otherwise see \"Begin a new ledger\" in reference/restoring.md");
-    }
-    const auto boot = options.boot ? *options.boot : ANEL_TRY(this_boot());
     auto file = inner ? LedgerFile::open(folders, !options.dry_run) : std::nullopt;
+    const auto remains = file && !*file ? check_no_remains(folders) : Result<void>{};
+    if (file && !*file && remains) return rebuild_ledger(folders, boot, options);
     auto report = file.and_then([&](const std::optional<LedgerFile>& ledger) -> Result<RepairReport> {
-        if (!ledger) {
-            ANEL_TRY(check_no_remains(folders));
-            return adopt_without_ledger(folders, options);
-        }
+        if (!ledger) return tl::unexpected{remains.error()};
         if (!options.dry_run) ANEL_TRY(take_exclusive_folder_lock(ledger->fd(), folders));
         ANEL_TRY(check_inner_folders(folders));
         return repair_ledger({folders, *ledger, boot}, options);
@@ -344,6 +333,22 @@ Result<RepairReport> repair(const RepairOptions& options) {
     if (code == ErrorCode::ledger_damaged && report.error().hint.text.empty())
         report.error().hint = hints::salvage(options.folder);
     return tl::unexpected{with_hint_for(options.folder, report.error())};
+}
+
+}  // namespace
+
+Result<RepairReport> repair(const RepairOptions& options) {
+    const auto folders = adopts_alone(options) ? open_folder_to_read(options.folder) : Folders{};
+    const auto migration = folders && folders->data.valid() ? ANEL_TRY(plan_migration(*folders)) : std::nullopt;
+    if (!migration) return repair_folder(options);
+    RepairReport report{VerifyReport{}};
+    if (!options.dry_run) {
+        ANEL_TRY(migrate_format_8(options.folder));
+        report = ANEL_TRY(repair_folder(options));
+    }
+    report.is_migrated = true;
+    report.was_replica = migration->was_replica;
+    return report;
 }
 
 }  // namespace anel

@@ -30,11 +30,21 @@ struct RepairOptions {
     std::filesystem::path source{};
     /// The format to use if the folder has no ledger, or if neither a damaged ledger nor its text shows the format.
     std::optional<OutputFormat> format{};
-    OutputSettings settings{};  ///< the initial settings, if the folder has no ledger
+    std::optional<Sequence> first_sequence{};  ///< the oldest message, if the ledger is rebuilt from `classic` text
+    OutputSettings settings{};                 ///< the initial settings, if the folder has no ledger
     Progress progress = no_progress;
 
     // For tests.
     std::optional<BootId> boot;  ///< overrides the machine's boot id
+};
+
+/// What a ledger that is rebuilt from the text has.
+struct Rebuilt {
+    Sequence first;              ///< the oldest message, or 0 if the text has none
+    bool needs_consent = false;  ///< some messages may be lost, so it needs `accept_loss`
+    bool had_ledger = false;     ///< the folder has a ledger of formats 1 to 7
+    bool has_keys = false;
+    bool has_settings = false;
 };
 
 /// What verification found before the repair, and what was done about it.
@@ -51,6 +61,9 @@ struct RepairReport : VerifyReport {
     std::optional<std::string> old_ledger;     ///< the folder to which the old ledger was moved
     std::optional<OutputFormat> first_ledger;  ///< the new ledger's format, if the folder had no ledger before
     bool is_format_unknown = false;            ///< nothing showed the format, so the new ledger has the default one
+    std::optional<Rebuilt> rebuilt;            ///< set together with `first_ledger`
+    bool is_migrated = false;  ///< the ledger had format 8 (in a dry run: has it, so nothing else was checked)
+    bool was_replica = false;  ///< an earlier version kept the folder as a replica, and now it is standalone
 
     /// Whether there is damage that can be fixed from the journal, or by removing what the ring did not write.
     [[nodiscard]] bool needs_rewrite() const {

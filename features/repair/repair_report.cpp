@@ -29,6 +29,7 @@ std::string line_of(const VerifyFinding& finding, const RepairReport& report, co
         case changed:
             return of_bytes(adopts ? "changed, accepted as it is" : "changed, and too old to repair from the journal");
         case unchecked:
+            if (report.rebuilt) return of_bytes(finding.text + "; kept, but not served to readers");
             return of_bytes(adopts ? "accepted without a check; kept, but not served to readers"
                                    : "can no longer be checked");
         case lost:
@@ -82,6 +83,13 @@ std::string outcome_line(const RepairReport& report, const RepairOptions& option
             "CANNOT be restored from the journal, which begins at byte {}: {}accept the file as it is: {}",
             report.exact_from, heal, accept);
     }
+    if (report.rebuilt && report.rebuilt->first.value != 0) {
+        const bool is_refused = report.rebuilt->needs_consent && !options.accept_loss;
+        return fmt::format("{}rebuilt{}: a new ledger with output format {} has {}, in {}",
+                           options.dry_run ? "would be " : "", is_refused ? " with --accept-loss" : "",
+                           name_of(*report.first_ledger), plural(report.messages, "message"),
+                           sequences_text(report.rebuilt->first, report.last_sequence));
+    }
     if (report.first_ledger) {
         return fmt::format("{}adopted: a new ledger with output format {} begins after that text",
                            options.dry_run ? "would be " : "", name_of(*report.first_ledger));
@@ -93,14 +101,40 @@ std::string outcome_line(const RepairReport& report, const RepairOptions& option
         return fmt::format("adopted: a new ledger continues {}; the old one is in {}, which you can delete", after,
                            (options.folder / *report.old_ledger).string());
     }
+    if (report.is_migrated && options.dry_run) return "would be migrated from format 8, in place, and then checked";
+    if (report.is_migrated) return fmt::format("the ledger continues after sequence {}", report.last_sequence.value);
     if (!report.needs_rewrite() && report.repaired_records.empty()) return "nothing to do";
     return options.dry_run ? "can be repaired" : "repaired";
+}
+
+/// Says what a rebuild cannot bring back.
+void describe_rebuild(const RepairReport& report, const RepairOptions& options, std::vector<std::string>& lines) {
+    const auto& rebuilt = *report.rebuilt;
+    if (rebuilt.first.value != 0) {
+        lines.emplace_back("the text has no checksums, so only signed heads can show that it was not edited");
+        if (report.first_ledger == OutputFormat::classic)
+            lines.emplace_back(
+                "the classic format has no sequences, times or senders: messages are counted, and get their file's "
+                "time");
+        lines.emplace_back(
+            "sessions, idempotency keys and readers' own cursors are lost, and backups and signing must start anew");
+    }
+    if (rebuilt.had_ledger) lines.emplace_back("messages that are only in the old ledger's journal do not return");
+    if (report.old_ledger)
+        lines.push_back("the old ledger is kept in " + (options.folder / *report.old_ledger).string());
+    if (!rebuilt.has_settings)
+        lines.emplace_back("no settings were found: check retention and compression with anel settings");
+    if (!rebuilt.has_keys)
+        lines.emplace_back(
+            "the ring has NO KEYS, so it serves every user of this machine: create keys with anel key new");
 }
 
 }  // namespace
 
 std::vector<std::string> describe(const RepairReport& report, const RepairOptions& options) {
     std::vector<std::string> lines;
+    if (report.is_migrated && !options.dry_run)
+        lines.emplace_back("migrated from format 8; start a new backup, and keep the old one");
     for (const auto round : report.repaired_records)
         lines.push_back(fmt::format("the damaged journal record of round {} was rebuilt from the output", round.value));
     for (const auto& finding : report.findings) lines.push_back(line_of(finding, report, options));
@@ -117,6 +151,12 @@ std::vector<std::string> describe(const RepairReport& report, const RepairOption
         lines.push_back(fmt::format("rewrote a damaged file; the original is kept as {}", name));
     }
     for (const auto& copy : report.saved_text) lines.push_back("the text that was replaced is saved in " + copy);
+    if (report.rebuilt) describe_rebuild(report, options, lines);
+    if (report.was_replica) {
+        lines.emplace_back(
+            "this replica becomes a standalone ring, and other replicas may have more messages; to return to NATS, run "
+            "anel migrate on the one with the highest sequence");
+    }
     if (report.is_format_unknown) {
         lines.push_back(
             fmt::format("cannot tell the output format from the text, so the new ledger {} the default, {}{}",

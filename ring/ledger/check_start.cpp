@@ -124,7 +124,9 @@ Result<void> check_no_rotated_files(const Folders& folders) {
         const auto number = rotated_number(name);
         if (!number || (name != rotated_name(*number) && name != archive_name(*number))) continue;
         return unusable(fmt::format("{} is a rotated file of an earlier ledger", (folders.path / name).string()),
-                        "move all such files to another folder");
+                        fmt::format("if its .anel was moved, move it back. Otherwise, move all such files to another "
+                                    "folder, or rebuild the ledger with anel repair --adopt {}",
+                                    folders.path.string()));
     }
     return {};
 }

@@ -175,9 +175,8 @@ Result<void> RegisterFiles::register_node(const Registration& own) {
     if (!is_in_place()) {
         const auto ledger = std::filesystem::path{path_}.parent_path();
         if (::access(reachable(ledger).c_str(), F_OK) != 0) {
-            return modified_externally(
-                fmt::format("{} was removed while the ring was running", ledger.string()),
-                "if it was moved, move it back; otherwise see \"Begin a new ledger\" in reference/restoring.md");
+            return modified_externally(fmt::format("{} was removed while the ring was running", ledger.string()),
+                                       hints::adopt(ledger.parent_path(), "if it was moved, move it back; otherwise "));
         }
         auto again = ANEL_TRY(open(ledger.parent_path()));
         ANEL_TRY(again.take_id(self_));

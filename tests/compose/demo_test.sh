@@ -194,19 +194,19 @@ eval "$(advice | sed 's/.* run \(docker compose stop[^,;(]*\).*/\1/; s/docker co
 start
 pushes "after following the advice"
 
-# A ledger from before the first release has version 8 and format 0. The demo refuses it once, and says how to start anew.
+# A ledger with version 7 is of an earlier format. The demo refuses it once, and says how to open it.
 down
 may_exit="11 12"
-printf '\10' | dd of="$ANEL_SHARED_DATA/.anel/ledger" bs=1 seek=4104 conv=notrunc status=none
+printf '\7' | dd of="$ANEL_SHARED_DATA/.anel/ledger" bs=1 seek=4104 conv=notrunc status=none
 printf '\0' | dd of="$ANEL_SHARED_DATA/.anel/ledger" bs=1 seek=4120 conv=notrunc status=none
 up
 wait_until "$healthy_within" "the nodes go on with an old ledger" nodes_have_stopped 11
-refusal=$(terminal | grep "older version of Anel.*output.txt is still readable") || fail "an old ledger is not explained"
+refusal=$(terminal | grep "older version of Anel.*repair --adopt") || fail "an old ledger is not explained"
 [ "$(wc -l <<<"$refusal")" = 1 ] || fail "an old ledger is explained more than once: $refusal"
 eval "$(sed 's/.* run \(docker compose stop\)/\1/; s/docker compose/ring/g' <<<"$refusal")" </dev/null >"$stage/reset.log" 2>&1 ||
     { cat "$stage/reset.log"; fail "the advice for an old ledger does not work"; }
 start
-pushes "after starting anew"
+pushes "after the rebuild"
 
 # ---- the optional programs ---------------------------------------------------------------------------------
 

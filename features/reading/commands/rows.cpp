@@ -44,7 +44,9 @@ std::string message_key(Sequence sequence, std::uint64_t round_hash) {
 }
 
 bool RowWriter::is_verbatim(const RoundText& round) const {
-    return format_ == RowFormat::text || (format_ == RowFormat::json && round.text.starts_with('{') && !has_keys_);
+    if (format_ != RowFormat::json || has_keys_) return format_ == RowFormat::text;
+    constexpr std::size_t head_bytes_max = 128;  // the lines of formats 1 to 7 have other fields there
+    return round.text.starts_with('{') && round.text.substr(0, head_bytes_max).find(R"(,"node":)") != round.text.npos;
 }
 
 ReadResult<void> RowWriter::append(std::string& rows, const RoundText& round) {
@@ -74,18 +76,19 @@ bool RowWriter::append(std::string& rows, const RoundText& round, const ParsedMe
 
 void RowWriter::append_json(std::string& rows, const RoundText& round, const ParsedMessage& message,
                             std::string_view payload) {
-    if (!message.client) {
+    auto line = message.text;
+    if (!message.client || message.has_old_head) {
+        if (message.client) line.remove_prefix(line.find(R"("client)"));
         append_short(rows, FMT_COMPILE(R"({{"sequence":{},"round":{},"time":"{}","node":{},)"), message.sequence.value,
                      round.round.value, time_of(round), message.node.value);
     }
     if (format_ == RowFormat::parsed_json) {
         // Copy the fields that precede the message. The search cannot match inside a client id, because quotation marks
         // are escaped there.
-        const auto line = message.text;
         if (message.client) rows.append(line.substr(0, line.find(',', line.find(R"(,"timestamp":)") + 1) + 1));
         append_parsed(rows, payload);
     } else if (message.client) {
-        rows.append(message.text.substr(0, message.text.size() - 2));  // without the brace and the line feed
+        rows.append(line.substr(0, line.size() - 2));  // without the brace and the line feed
     } else {
         append_json_member(rows, "message", payload);
     }

@@ -28,6 +28,7 @@ constexpr int exit_unrepaired = 1;
 struct RepairFlags {
     std::string folder;
     std::string from;
+    std::uint64_t first_sequence = 0;
     bool automatic = false;
     bool adopt = false;
     bool accept_loss = false;
@@ -44,6 +45,8 @@ nlohmann::json report_as_json(const RepairReport& report) {
             {"last_round", report.last_round.value},
             {"last_sequence", report.last_sequence.value},
             {"adopted", report.adopted},
+            {"migrated", report.is_migrated},
+            {"rebuilt_messages", report.rebuilt ? report.messages : 0},
             {"old_ledger_folder", json_of(report.old_ledger)},
             {"needs_adoption", report.needs_adoption()}};
 }
@@ -107,6 +110,7 @@ int run(const RepairFlags& flags) {
     options.mode = flags.adopt ? RepairMode::adopt : RepairMode::rewrite;
     options.accept_loss = flags.accept_loss;
     options.dry_run = flags.dry_run;
+    if (flags.first_sequence != 0) options.first_sequence = Sequence{flags.first_sequence};
     options.source = flags.from;
     auto environment = values_of(own_variables());
     for (const auto& setting : setting_table()) {
@@ -190,10 +194,15 @@ Command repair_command() {
                 "Restore damaged older output and indexes from this backup or replica; safe while nodes are running",
                 "BACKUP");
     command.add("--adopt", &flags->adopt,
-                "Accept a copied folder, text without a ledger, or damage that the journal cannot repair");
+                "Accept a copied folder, an earlier version's folder, text without a ledger, or damage that the "
+                "journal cannot repair");
     command
         .add("--accept-loss", &flags->accept_loss,
-             "Adopt even an incomplete backup or a damaged journal, and keep what is intact")
+             "Adopt even an incomplete backup, a damaged journal or malformed text, and keep what is intact")
+        .needs = {"--adopt"};
+    command
+        .add("--first-sequence", &flags->first_sequence,
+             "Number of the oldest message, if classic text without a ledger lacks its first files", "N")
         .needs = {"--adopt"};
     command.add("--dry-run", &flags->dry_run, "Show what would be done; safe while nodes are running");
     command.add("--json", &flags->json, "Print the report as JSON");
@@ -206,8 +215,7 @@ Command repair_command() {
         "Rewrites the parts of output.txt that differ from the journal, and saves a copy of them. Stop all nodes "
         "first.\n"
         "Older damage needs --from, which copies only what matches this ledger's checksums.\n"
-        "If there is no ledger, --adopt creates one, in the format set by ANEL_FORMAT, found in the text, or else "
-        "jsonl.\n"
+        "If there is no ledger, --adopt rebuilds it from the output files. It also migrates earlier formats.\n"
         "Exit codes: 0 repaired, adopted or nothing to do, 1 some damage cannot be repaired, 2 the folder has no\n"
         "ledger to repair, a node is running, or --adopt was used on a replica.\n\n"
         "Examples:\n"

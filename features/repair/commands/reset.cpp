@@ -8,6 +8,7 @@
 #include "common/cli/console.hpp"
 #include "common/files/errors.hpp"
 #include "common/files/folder_lock.hpp"
+#include "common/files/folder_version.hpp"
 #include "common/files/remove_tree.hpp"
 #include "features/command_support/this_machine.hpp"
 #include "features/reading/folder_reader.hpp"
@@ -50,7 +51,7 @@ Result<int> reset(ResetFlags flags) {
     if (flags.folder.empty()) flags.folder = ANEL_TRY(folder_of_demo());
     auto folders = ANEL_TRY(open_data_folder(flags.folder, std::nullopt, OldLedger::allow));
     ANEL_TRY(take_exclusive_folder_lock(folders.data.get(), folders));
-    if (!has_old_ledger(folders) && open_inner_folders(folders).value_or(false) && ANEL_TRY(is_bound_to_log(folders)) &&
+    if (!old_format_of(folders) && open_inner_folders(folders).value_or(false) && ANEL_TRY(is_bound_to_log(folders)) &&
         !has_no_message(flags.folder)) {
         return unusable(fmt::format("{} belongs to a ring on several machines, and its ledger is on the NATS servers",
                                     flags.folder),

@@ -195,7 +195,9 @@ Result<StreamDescription> description_of(const StreamFacts& stream, const Engine
         text.starts_with("anel ledger ") ? parse_number(text.substr(text.rfind(' ') + 1)) : std::nullopt;
     if (layout > stream_layout) return newer_format(what, *layout, stream_layout);
     if (layout && layout < stream_layout)
-        return older_format(what, "give all nodes empty folders and change the name at the end of ANEL_LEDGER");
+        return older_format(what,
+                            "run anel repair --adopt on one node's folder, and then anel migrate; to start anew, give "
+                            "all nodes empty folders. Either way, change the name at the end of ANEL_LEDGER");
     return wrong_ledger(what + " was not created by this version of Anel", "choose another name");
 }
 

@@ -1,5 +1,6 @@
 """This build continues the data of an earlier version, and serves its clients. The recording comes from record.py."""
 
+import itertools
 import pathlib
 import re
 import shutil
@@ -7,7 +8,7 @@ import tempfile
 import unittest
 
 from tests.integration.compatibility.exchanges import asking, decoded, newest_output
-from tests.integration.compatibility.scenario import FORMATS, Workplace
+from tests.integration.compatibility.scenario import FORMAT_8, FORMATS, RELEASES, Workplace
 from tests.support.process import wait_until
 
 THIS_BOOT = pathlib.Path("/proc/sys/kernel/random/boot_id").read_text(encoding="ascii").strip()
@@ -16,11 +17,11 @@ VARYING = {"nodes": [3], "ack": [5, 7], "welcome": [5]}
 
 
 class Releases(unittest.TestCase):
-    def each(self, boot=THIS_BOOT):
+    def each(self, boot=THIS_BOOT, releases=RELEASES):
         """Each recorded workplace, unpacked, and the facts about it."""
-        for output_format in FORMATS:
+        for release, output_format in itertools.product(releases, FORMATS):
             workplace = Workplace(self.enterContext(tempfile.TemporaryDirectory()))
-            yield workplace, workplace.unpack(output_format, boot)
+            yield workplace, workplace.unpack(output_format, boot, release)
 
     def check_all_continue(self, workplace, facts):
         run, messages = workplace.run, facts["messages"] + ["line 5\n", "row 3\n", "log 2\n"]
@@ -28,9 +29,13 @@ class Releases(unittest.TestCase):
             workplace.append("lines.txt", "line 5")
             run(f"send --nodes {ring.addresses()} --key alice.key --id alice/lines --resume --file lines.txt --state send.state")
             self.assertEqual(workplace.produce(ring, "row 3"), 2)
-            workplace.follow(ring, "log 2")
+            if "early entry 0\n" in messages:
+                workplace.follow(ring, "log 2")
+            else:  # unpacking has given the log a new inode, and in 1.0 it has too few lines to be recognized by them
+                run(f"send --nodes {ring.addresses()} --key alice.key -", input="log 2")
             for key in "rotated-0", "rotated-1", "recent":
-                self.assertEqual(workplace.send_with_key(ring, key), messages.index(f"paid-{key}\n") + 1)
+                if f"paid-{key}\n" in messages:
+                    self.assertEqual(workplace.send_with_key(ring, key), messages.index(f"paid-{key}\n") + 1)
             self.assertEqual(run(f"read {ring.feed(0)} --key bob.key --raw").stdout, "".join(messages))
             self.assertEqual(ring.stop(), [0])
         self.assertEqual(run("read data --reader auditor --raw").stdout, "".join(messages[4:]))
@@ -53,10 +58,21 @@ class Releases(unittest.TestCase):
             self.check_all_continue(workplace, facts)
 
     def test_all_programs_resume_from_a_restored_backup_of_an_earlier_release(self):
-        for workplace, facts in self.each():
+        for workplace, facts in self.each(releases=FORMAT_8 + RELEASES):
             shutil.rmtree(workplace.path / "data")
-            workplace.run("restore backup data")
+            before = workplace.contents("backup")
+            self.assertNotRegex(workplace.run("restore backup data").stdout, "repaired|not verified")
+            self.assertEqual(workplace.contents("backup"), before)
             self.check_all_continue(workplace, facts)
+
+    def test_all_programs_resume_after_format_8_is_migrated_in_place(self):
+        for boot in THIS_BOOT, "another boot":
+            for workplace, facts in self.each(boot, FORMAT_8):
+                self.assertIn("migrated from format 8", workplace.run("repair --adopt data").stdout)
+                self.assertFalse((workplace.path / "data/.anel.old-1").exists())
+                self.assertRegex(workplace.run("settings data").stdout, "zstd")
+                self.assertEqual(workplace.run("read data --cursor-file cursor --raw").stdout, "".join(facts["messages"][2:]))
+                self.check_all_continue(workplace, facts)
 
     def test_an_old_backup_can_be_updated(self):
         for workplace, facts in self.each():
@@ -66,8 +82,12 @@ class Releases(unittest.TestCase):
             self.assertEqual(workplace.run("read backup --raw").stdout, workplace.run("read data --raw").stdout)
 
     def test_an_old_nats_stream_continues_and_fills_a_new_replica(self):
+        for release in RELEASES:
+            self.check_stream_continues(release)
+
+    def check_stream_continues(self, release):
         workplace = Workplace(self.enterContext(tempfile.TemporaryDirectory()))
-        wanted = "".join(workplace.unpack("nats")["messages"]) + "row 3\n"
+        wanted = "".join(workplace.unpack("nats", release=release)["messages"]) + "row 3\n"
         with workplace.ring_on_nats(2) as ring:
             replica = pathlib.Path(ring.data_of(1), ".anel")
             wait_until((replica / "ledger").exists, "node 1 has created its replica")

@@ -18,7 +18,8 @@ from tests.support.process import ANELD, BINARIES, TIMEOUT, Ring, free_ports, wa
 from tests.support.readers import ANEL
 
 FORMATS = ("classic", "jsonl")
-RECORDING = HERE / "2.0"  # made with commit 6060f1e8
+RELEASES = ("2.0", "2.0-final")  # the recordings of today's format, made with the commits 6060f1e8 and 721917b1
+FORMAT_8 = ("1.0", "1.1", "1.2", "1.3")
 
 # Every command that takes a data folder, in each way in which it reads or changes one. Only `reset` is missing.
 ON_FOLDER = [
@@ -39,10 +40,10 @@ class Workplace:
     def __init__(self, path):
         self.path = pathlib.Path(path)
 
-    def run(self, command, exit_code=0, **variables):
+    def run(self, command, exit_code=0, input="", **variables):
         """Runs `anel` with these words. @param exit_code  that it must have; None: any"""
         environment = {name: value for name, value in os.environ.items() if not name.startswith("ANEL_")} | variables
-        done = run_captured([ANEL, *command.split()], cwd=self.path, env=environment, stdin=subprocess.DEVNULL, text=True)
+        done = run_captured([ANEL, *command.split()], cwd=self.path, env=environment, input=input, text=True)
         assert exit_code in (None, done.returncode), f"anel {command}: {done.returncode}: {done.stdout}{done.stderr}"
         return done
 
@@ -105,11 +106,14 @@ class Workplace:
     def inodes(self):
         return {name: (self.path / name).stat().st_ino for name in ("data/.anel/ledger", "data/output.txt")}
 
-    def unpack(self, name, boot="another boot"):
-        """Unpacks a part of the recording, and returns the facts about it."""
-        with tarfile.open(RECORDING / f"{name}.tar.gz") as packed:
+    def extract(self, archive):
+        with tarfile.open(archive) as packed:
             packed.extractall(self.path, **({"filter": "tar"} if hasattr(tarfile, "tar_filter") else {}))
-        facts = json.loads((RECORDING / f"{name}.json").read_text())
+
+    def unpack(self, name, boot="another boot", release=RELEASES[0]):
+        """Unpacks a part of the recording, and returns the facts about it."""
+        self.extract(HERE / release / f"{name}.tar.gz")
+        facts = json.loads((HERE / release / f"{name}.json").read_text())
         self.pass_for_original(facts["inodes"], boot)
         return facts
 

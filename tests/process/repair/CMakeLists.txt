@@ -1,5 +1,6 @@
 # Tests of repairs, and the hints that lead to them.
 set(hints ${python} ${CMAKE_CURRENT_SOURCE_DIR}/repair_hints_test.py --verbose)
+anel_test(rebuild SANITIZED)
 anel_test(repair_from_copy SANITIZED)
 anel_test(surviving_keys)
 anel_test(repair_hints TIER full SANITIZED COMMAND env ANEL_SAMPLE=5 ${hints} EveryFile Journal)

@@ -1,0 +1,57 @@
+#include "features/repair/earlier/format_8.hpp"
+
+#include <fcntl.h>
+
+#include "common/files/durable_file.hpp"
+#include "common/files/file_header.hpp"
+#include "common/files/folder_lock.hpp"
+#include "common/files/folder_version.hpp"
+#include "features/repair/backup_commit.hpp"
+#include "features/repair/backup_contents.hpp"
+#include "ring/ledger/journal/segment.hpp"
+#include "ring/ledger/markers.hpp"
+
+namespace anel {
+namespace {
+
+bool has_format_8(const Folders& folders, const char* ledger) {
+    return old_format_of(folders, ledger).value_or(OldFormat{}).has_current_layout;
+}
+
+Result<void> raise_segment_version(const Folders& folders, const std::string& name) {
+    const auto segment = ANEL_TRY(open_existing(folders.journal.get(), name, O_RDWR | O_NONBLOCK));
+    if (ANEL_TRY(read_header<SegmentHeader>(segment.get(), MappedPage::bytes, name)).version != 8) return {};
+    return write_durably(segment.get(), bytes_of(folder_version), MappedPage::bytes + offsetof(SegmentHeader, version),
+                         "segment.version", name);
+}
+
+/// The file `ledger` comes last, because it tells the next run whether there is work left.
+Result<void> migrate_ledger(Folders& folders, const char* name) {
+    ANEL_TRY(make_inner_folders(folders, name));
+    const auto ledger = ANEL_TRY(open_existing(folders.anel.get(), "ledger", O_RDWR));
+    ANEL_TRY(take_exclusive_folder_lock(ledger.get(), folders));
+    if (ANEL_TRY(is_bound_to_log(folders))) ANEL_TRY(put_marker(folders, Marker::moved));
+    ANEL_TRY(migrate_contents(folders));
+    const auto segments = ANEL_TRY(list_numbers(folders.journal.get(), ".anel/journal"));
+    for (const auto number : segments) ANEL_TRY(raise_segment_version(folders, std::to_string(number)));
+    return raise_ledger_version(ledger.get());
+}
+
+}  // namespace
+
+Result<std::optional<Migration>> plan_migration(const Folders& folders) {
+    const bool has_inner = ANEL_TRY(is_named(folders.data.get(), ledger_folder));
+    if (!has_format_8(folders, has_inner ? ledger_folder : unfinished_ledger)) return std::nullopt;
+    return Migration{.was_replica = ANEL_TRY(is_named(folders.data.get(), ".anel/replica"))};
+}
+
+Result<void> migrate_format_8(const std::filesystem::path& folder) {
+    auto folders = ANEL_TRY(open_data_folder(folder, std::nullopt, OldLedger::allow));
+    ANEL_TRY(take_exclusive_folder_lock(folders.data.get(), folders));
+    for (const auto* name : {staging_folder, unfinished_ledger, ledger_folder}) {
+        if (has_format_8(folders, name)) ANEL_TRY(migrate_ledger(folders, name));
+    }
+    return {};
+}
+
+}  // namespace anel

@@ -1,0 +1,21 @@
+// Migrates a ledger of format 8 (versions 1.0 to 1.3) in place. It has today's layout, so only its headers change, and
+// it keeps its id.
+#pragma once
+
+#include "common/files/folder.hpp"
+
+namespace anel {
+
+struct Migration {
+    bool was_replica = false;  ///< its stream on NATS cannot be continued, so it has to be adopted as a standalone ring
+};
+
+/// Returns what migrate_format_8() would do, or nullopt if the folder has no ledger of format 8.
+/// Fails with `io_failed`.
+[[nodiscard]] Result<std::optional<Migration>> plan_migration(const Folders& folders);
+
+/// Also migrates the ledgers that an interrupted backup or repair has left. It can be interrupted and run again.
+/// Fails with `folder_unusable` if a node is running, or with `disk_full`, `io_failed` or `sync_failed`.
+[[nodiscard]] Result<void> migrate_format_8(const std::filesystem::path& folder);
+
+}  // namespace anel
