@@ -14,7 +14,7 @@ endif()
 add_library(common_system STATIC
   cli/arguments.cpp cli/command.cpp cli/console.cpp cli/quantity.cpp
   files/durable_file.cpp files/env.cpp files/file_lock.cpp files/files.cpp files/folder.cpp files/folder_errors.cpp
-  files/folder_lock.cpp files/folder_version.cpp
+  files/folder_lock.cpp files/folder_version.cpp files/state_lock.cpp
   files/mapped_page.cpp files/path_walk.cpp files/permissions.cpp files/power_cut_risk.cpp files/privilege.cpp
   files/bad_blocks.cpp files/remove_tree.cpp
   hash/crc32c.cpp hash/sha256.cpp

@@ -10,8 +10,8 @@
 #include "common/base/assert.hpp"
 #include "common/base/format_version.hpp"
 #include "common/base/random_number.hpp"
-#include "common/files/file_lock.hpp"
 #include "common/files/privilege.hpp"
+#include "common/files/state_lock.hpp"
 #include "common/text/lines.hpp"
 #include "common/text/utc_time.hpp"
 
@@ -65,9 +65,8 @@ Result<Signer> Signer::open(const std::filesystem::path& folder, SigningKey key)
     if (!locked.valid() || ::faccessat(locked.get(), ".", W_OK, AT_EACCESS) != 0) {
         return refuse_heads(folder, std::strerror(errno));
     }
-    if (const auto lock = lock_file(locked.get(), LockKind::exclusive); lock != Lock::taken) {
-        return refuse_heads(folder, lock == Lock::busy ? "another anel sign is using it" : std::strerror(errno));
-    }
+    if (const auto why = lock_state(locked.get(), folder, "another anel sign is using it", WithoutLocks::stop))
+        return refuse_heads(folder, *why);
     Signer signer{folder, std::move(locked), std::move(key)};
     ANEL_TRY(signer.load());
     return signer;

@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "common/files/durable_file.hpp"
-#include "common/files/file_lock.hpp"
 #include "common/files/privilege.hpp"
+#include "common/files/state_lock.hpp"
 #include "common/text/lines.hpp"
 
 namespace anel::command {
@@ -45,10 +45,9 @@ Result<StateFile> StateFile::open(const std::filesystem::path& path) {
     file.lock_ =
         Descriptor{open_at(AT_FDCWD, (file.name() + ".lock").c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
     if (!file.lock_.valid()) return unwritable(std::strerror(errno));
-    if (const auto lock = lock_file(file.lock_.get(), LockKind::exclusive); lock != Lock::taken) {
-        if (lock == Lock::failed) return unwritable(std::strerror(errno));
-        return refuse_state(path, "another anel send is using it; run one at a time, or give each its own --id");
-    }
+    constexpr auto in_use = "another anel send is using it; run one at a time, or give each its own --id";
+    if (const auto why = lock_state(file.lock_.get(), path, in_use, WithoutLocks::stop))
+        return refuse_state(path, *why);
     return file;
 }
 

@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "common/files/durable_file.hpp"
-#include "common/files/file_lock.hpp"
 #include "common/files/privilege.hpp"
+#include "common/files/state_lock.hpp"
 #include "ring/ledger/output/output_file.hpp"
 
 namespace anel::command {
@@ -24,9 +24,9 @@ Result<ExportFolder> ExportFolder::open(const std::filesystem::path& path, RowFo
     };
     if (!descriptor.valid()) return refuse(std::strerror(errno));
     if (not_made) return refuse(not_made.message().c_str());
-    if (lock_file(descriptor.get(), LockKind::exclusive) != Lock::taken) {
-        return refuse("another anel export is using this folder");
-    }
+    if (const auto why =
+            lock_state(descriptor.get(), path, "another anel export is using this folder", WithoutLocks::warn))
+        return refuse(why->c_str());
     return ExportFolder{path, std::move(descriptor), format};
 }
 

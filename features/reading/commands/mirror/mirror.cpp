@@ -12,8 +12,8 @@
 #include <cstdio>
 #include "common/base/format_version.hpp"
 #include "common/files/durable_file.hpp"
-#include "common/files/file_lock.hpp"
 #include "common/files/privilege.hpp"
+#include "common/files/state_lock.hpp"
 #include "common/text/lines.hpp"
 
 namespace anel::command {
@@ -49,9 +49,9 @@ Result<std::unique_ptr<Mirror>> Mirror::open(const std::filesystem::path& folder
     }
     std::unique_ptr<Mirror> mirror{new Mirror{folder, target, std::move(locked), std::move(warn)}};
     ANEL_TRY(mirror->check_target());
-    if (lock_file(mirror->target_.get(), LockKind::exclusive) == Lock::busy) {
-        return refuse_target(target, "another anel mirror is using this folder");
-    }
+    if (const auto why =
+            lock_state(mirror->target_.get(), target, "another anel mirror is using this folder", WithoutLocks::warn))
+        return refuse_target(target, *why);
     mirror->state_ = ANEL_TRY(mirror->load());
     return mirror;
 }

@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 #include "common/files/durable_file.hpp"
-#include "common/files/file_lock.hpp"
 #include "common/files/privilege.hpp"
+#include "common/files/state_lock.hpp"
 #include "common/text/lines.hpp"
 #include "common/text/small_file.hpp"
 
@@ -34,7 +34,7 @@ Result<CursorFile> CursorFile::open(std::filesystem::path path) {
     file.locked_ = std::move(*fd);
     const auto own = ANEL_TRY(status_of(file.locked_.get(), path.string()));
     if (!own.is_regular) return refuse(no_cursor);
-    if (lock_file(file.locked_.get(), LockKind::exclusive) == Lock::busy) return refuse(in_use);
+    if (const auto why = lock_state(file.locked_.get(), path, in_use, WithoutLocks::warn)) return refuse(*why);
     // Check that we locked the current file, because another reader may have replaced it since we opened it.
     if (status_at(AT_FDCWD, path.c_str()).value_or(FileStatus{}).inode != own.inode) return refuse(in_use);
     const auto saved = read_small_file(file.locked_.get(), "it");
@@ -54,7 +54,7 @@ Result<void> CursorFile::save(const Cursor& cursor) {
     ANEL_TRY(file.append({as_bytes(to_text(cursor) + "\n")}));
     // Lock the new file before it becomes visible under its final name. If two processes both try to create the file,
     // publish() succeeds for only one of them.
-    static_cast<void>(lock_file(file.fd(), LockKind::exclusive));
+    static_cast<void>(lock_state(file.fd(), path_, in_use, WithoutLocks::warn));
     if (locked_.valid()) ANEL_TRY(file.replace(own_name));
     else if (!ANEL_TRY(file.publish(own_name))) return refuse_cursor_file(path_, in_use);
     locked_ = file.release();
