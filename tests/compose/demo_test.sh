@@ -194,11 +194,12 @@ eval "$(advice | sed 's/.* run \(docker compose stop[^,;(]*\).*/\1/; s/docker co
 start
 pushes "after following the advice"
 
-# A ledger with version 7 is of an earlier format. The demo refuses it once, and says how to open it.
+# A folder of an earlier format: the demo refuses it once, and says how to open it.
 down
 may_exit="11 12"
-printf '\7' | dd of="$ANEL_SHARED_DATA/.anel/ledger" bs=1 seek=4104 conv=notrunc status=none
-printf '\0' | dd of="$ANEL_SHARED_DATA/.anel/ledger" bs=1 seek=4120 conv=notrunc status=none
+find "$ANEL_SHARED_DATA" -mindepth 1 -delete
+tar -xzf "$root/tests/integration/compatibility/early/3-classic.tar.gz" \
+    -C "$ANEL_SHARED_DATA" --strip-components=2 ./data
 up
 wait_until "$healthy_within" "the nodes go on with an old ledger" nodes_have_stopped 11
 refusal=$(terminal | grep "older version of Anel.*repair --adopt") || fail "an old ledger is not explained"
