@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "common/files/errors.hpp"
 #include "ring/ledger/check_start.hpp"
 
 namespace anel {
@@ -24,8 +25,11 @@ Result<OpenedLedger> open_to_read(const std::filesystem::path& folder) {
                 "specify the data folder instead (with Compose: docker compose exec cluster_sync_1 anel ..., which "
                 "needs no folder argument)");
         }
-        return unusable(fmt::format("there is no ledger in {}", folder.string()),
-                        folder == "." ? "specify the data folder" : "");
+        const auto cause = fmt::format("there is no ledger in {}", folder.string());
+        if (folder == ".") return unusable(cause, "specify the data folder");
+        const bool has_text = status_at(folders.data.get(), output_name).value_or(FileStatus{}).bytes > 0;
+        return unusable(cause,
+                        has_text ? hints::adopt(folder, "if its .anel was moved, move it back; otherwise ") : Hint{});
     }
     ANEL_TRY(check_inner_folders(folders));
     const auto boot = ANEL_TRY(this_boot());

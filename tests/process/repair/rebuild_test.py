@@ -56,6 +56,7 @@ class Rebuild(ReadingTest):
             ring.nodes[0].may_exit(12)
             ring.nodes[0].process.wait()
             self.assertIn(f"anel repair --adopt {self.data}", ring.log_tail(0))
+            self.assert_fails(run("read", self.data), 2, f"run anel repair --adopt {self.data}")
             self.assertRegex(self.adopt("--dry-run"), "would be rebuilt: .* has 21 messages")
             self.assertFalse((self.data / ".anel").exists())
             self.assertRegex(self.adopt(), f"(?s)sessions.* are lost.*NO KEYS.*rebuilt: .*{output_format} has 21 messages")
