@@ -5,7 +5,8 @@ target_sources(ring_node PRIVATE
   ring_picture.cpp search_results.cpp search_view.cpp status_page.cpp)
 target_sources(commands PRIVATE
   commands/doctor/clock.cpp commands/doctor/command.cpp commands/doctor/keys.cpp commands/doctor/network.cpp
-  commands/doctor/running.cpp commands/doctor/volume.cpp commands/status/ask_nodes.cpp commands/status/status_view.cpp)
+  commands/doctor/running.cpp commands/doctor/volume.cpp commands/status/ask_nodes.cpp commands/status/reported_status.cpp
+  commands/status/status_view.cpp)
 target_sources(anel PRIVATE commands/status/status.cpp)
 
 set(page_source ${CMAKE_CURRENT_BINARY_DIR}/page.cpp)

@@ -40,9 +40,7 @@ std::string why_not_current(const std::string& folder) {
     if (!folders || !open_inner_folders(*folders) || !is_bound_to_log(*folders).value_or(false)) return {};
     Settings settings;
     settings.data = folder;
-    const auto round_of = [](const NodeAnswer& answer) {
-        return answer.status ? parse_number(field_of(*answer.status, "round")).value_or(0) : 0;
-    };
+    const auto round_of = [](const NodeAnswer& answer) { return answer.status ? answer.status->round : 0; };
     std::optional<std::uint64_t> needed;
     for (const auto until = steady_now() + 5s; steady_now() < until; sleep_for(100ms)) {
         const auto ring = doctor::ask_running(settings, 2000);
@@ -51,7 +49,7 @@ std::string why_not_current(const std::string& folder) {
         const auto& own =
             *std::next(ring.answers.begin(), std::distance(ring.living.begin(), ring.living.find(*ring.own)));
         needed = needed.value_or(round_of(std::ranges::max(ring.answers, {}, round_of)));
-        if (is_serving(own) && own.status->value("folder_round", round_of(own)) >= *needed) return {};
+        if (is_serving(own) && own.status->folder_round.value_or(round_of(own)) >= *needed) return {};
     }
     return needed ? "its node is not up to date with the ring" : "its node does not answer";
 }

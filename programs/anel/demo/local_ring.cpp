@@ -120,7 +120,7 @@ std::set<std::string> LocalRing::warnings() const {
     const auto answers = ask_all(*client::parse_nodes(addresses()), 300, {options_.data});
     auto lines = risks_of(answers);
     for (const auto& answer : answers) {
-        for (const auto& line : warnings_of(answer)) lines.insert(line);
+        if (answer.status) lines.insert(answer.status->warnings.begin(), answer.status->warnings.end());
     }
     return lines;
 }

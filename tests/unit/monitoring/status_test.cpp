@@ -11,7 +11,13 @@ BOOST_AUTO_TEST_SUITE(status)
 namespace {
 
 NodeAnswer node(const char* state, bool taking, std::vector<int> members) {
-    return {"a:1", json{{"state", state}, {"taking_pushes", taking}, {"members", members}, {"nodes_expected", 3}}, {}};
+    return {"a:1",
+            parse_status({{"state", state},
+                          {"taking_pushes", taking},
+                          {"members", members},
+                          {"nodes_expected", 3},
+                          {"mode", "strict"}}),
+            {}};
 }
 NodeAnswer silent() { return {"b:2", std::nullopt, "no answer"}; }
 
@@ -50,7 +56,7 @@ BOOST_AUTO_TEST_CASE(a_serving_node_is_healthy_even_if_another_is_missing) {
 
 BOOST_AUTO_TEST_CASE(a_warning_marks_the_ring_as_degraded_but_leaves_its_nodes_in_service) {
     auto warning = node("operational", true, {0, 1, 2});
-    (*warning.status)["warnings"] = json::array({"a copy is missing"});
+    warning.status->warnings = {"a copy is missing"};
     BOOST_TEST((health_of({warning}) == Health::degraded));
     BOOST_TEST(is_serving(warning));
     const auto table = table_of({warning, warning});
@@ -59,8 +65,9 @@ BOOST_AUTO_TEST_CASE(a_warning_marks_the_ring_as_degraded_but_leaves_its_nodes_i
 }
 
 BOOST_AUTO_TEST_CASE(a_status_with_missing_fields_or_wrong_types_can_still_be_displayed) {
-    const std::vector<NodeAnswer> odd{{"a:1", json::object(), {}},
-                                      {"b:2", json{{"members", "x"}, {"state", 7}, {"epoch", nullptr}}, {}}};
+    const std::vector<NodeAnswer> odd{
+        {"a:1", parse_status(json::object()), {}},
+        {"b:2", parse_status({{"members", "x"}, {"state", 7}, {"epoch", nullptr}, {"readers", {1}}}), {}}};
     BOOST_TEST((health_of(odd) == Health::no_ring));
     BOOST_TEST(!table_of(odd).empty());
 }

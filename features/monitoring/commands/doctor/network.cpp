@@ -59,12 +59,10 @@ Finding check_live_node(const std::string& what, const Registration& at, const N
                 "the node is running but does not answer at this address; it may be paused, overloaded, or missing the "
                 "ring's secret key"};
     }
-    if (const auto why = field_of(*answer.status, "refuses_because"); why != "-") {
-        return {Level::warn, what, at.nodes,
-                fmt::format("{}, not accepting messages: {}", field_of(*answer.status, "state"), why)};
+    if (const auto& why = answer.status->refuses_because) {
+        return {Level::warn, what, at.nodes, fmt::format("{}, not accepting messages: {}", answer.status->state, *why)};
     }
-    return {Level::ok, what, at.nodes,
-            fmt::format("{}, version {}", field_of(*answer.status, "state"), field_of(*answer.status, "version"))};
+    return {Level::ok, what, at.nodes, fmt::format("{}, version {}", answer.status->state, answer.status->version)};
 }
 
 /// Checks that the expected number of nodes are running on this data folder.
@@ -98,9 +96,9 @@ Finding check_client_port(const NodeAnswer& answer) {
     const bool serves = accepts_pushes(answer);
     return {
         serves ? Level::ok : Level::warn, "clients", answer.address,
-        fmt::format("node {} {}", field_of(*answer.status, "node"),
+        fmt::format("node {} {}", answer.status->node,
                     serves ? "takes messages"
-                           : fmt::format("not accepting messages: {}", field_of(*answer.status, "refuses_because")))};
+                           : fmt::format("not accepting messages: {}", answer.status->refuses_because.value_or("-")))};
 }
 
 /// Checks that the nodes and this program are from the same build.
@@ -208,7 +206,7 @@ Findings check_network(const std::vector<Settings>& nodes, const std::vector<std
             check_live_node(name(node), at, answer, running.is_from_own_node && node != running.own, timeout_ms));
         repeat_warnings(answer, findings);
         if (!answer.status) continue;
-        expected = std::max(expected, parse_number(field_of(*answer.status, "nodes_expected")).value_or(0));
+        expected = std::max(expected, answer.status->nodes_expected);
     }
     if (knows_all) findings.push_back(check_node_count(settings, living.size(), expected));
     if (!living.empty()) findings.push_back(check_versions(running.answers));

@@ -20,8 +20,6 @@ std::optional<NodeId> running_of(const Settings& settings, const Registrations& 
     return found == living.end() ? std::nullopt : std::optional{found->first};
 }
 
-NodeId node_of(const nlohmann::json& object) { return {parse_number(field_of(object, "node")).value_or(0)}; }
-
 std::vector<NodeAnswer> ask_each(const Registrations& nodes, const Settings& settings, int timeout_ms) {
     std::vector<std::string> addresses;
     for (const auto& [node, at] : nodes) addresses.push_back(at.clients);
@@ -34,14 +32,14 @@ RunningNodes ask_running(const Settings& settings, int timeout_ms) {
     const auto here = RegisterFiles::living_in(settings.data);
     auto answers = ask_each(here, settings, timeout_ms);
     const auto* status = here.size() == 1 && answers.front().status ? &*answers.front().status : nullptr;
-    if (status == nullptr || !status->contains("copies")) {
+    if (status == nullptr || !status->is_replicated) {
         const bool is_alone_here = !settings.ledger.empty() && !here.empty();
         return {here, std::move(answers), is_alone_here ? here.begin()->first : running_of(settings, here), false};
     }
-    const auto own = node_of(*status);
+    const NodeId own{status->node};
     Registrations living;
-    for (const auto& one : (*status)["living"]) {
-        living[node_of(one)] = {{}, field_of(one, "cluster_address"), field_of(one, "address"), {}};
+    for (const auto& one : status->living.value_or(std::vector<ReportedStatus::LivingNode>{})) {
+        living[{one.node}] = {{}, one.cluster_address, one.address, {}};
     }
     // Reuse the local node's response instead of querying its advertised address, which may be wrong. Also add the node
     // to `living`, because it may be missing from its own list after a pause.
@@ -55,8 +53,8 @@ RunningNodes ask_running(const Settings& settings, int timeout_ms) {
 
 void repeat_warnings(const NodeAnswer& answer, Findings& findings) {
     if (!answer.status) return;
-    const auto what = fmt::format("node {} says", field_of(*answer.status, "node"));
-    for (const auto& line : warnings_of(answer)) {
+    const auto what = fmt::format("node {} says", answer.status->node);
+    for (const auto& line : answer.status->warnings) {
         if (std::ranges::find(findings, line, &Finding::text) != findings.end()) continue;
         findings.push_back({Level::warn, what, answer.address, line});
     }

@@ -13,7 +13,6 @@
 #include "common/os/clock.hpp"
 #include "common/protocol/client_protocol.hpp"
 #include "common/reading/cursor.hpp"
-#include "common/text/lines.hpp"
 #include "features/keys/key_files.hpp"
 
 namespace anel::command {
@@ -36,7 +35,7 @@ NodeAnswer answer_of(const std::string& address, const ClientReply& reply) {
     if (status == nullptr) return {address, std::nullopt, "the response is not a status report"};
     auto json = nlohmann::json::parse(std::string_view{status->json}, nullptr, false);
     if (!json.is_object()) return {address, std::nullopt, "its status is not a JSON object"};
-    return {address, std::make_optional(std::move(json)), {}};
+    return {address, parse_status(std::move(json)), {}};
 }
 
 /// Requests one node's status. libzmq keeps reconnecting until the timeout expires, and we resend the request on each
@@ -105,12 +104,11 @@ std::vector<NodeAnswer> ask_all(const std::vector<std::string>& addresses, int t
         // The folder's key may belong to a different ring, so retry without it.
         if (asked.has_key_mismatch && key && !access.key) asked = ask(context, address, timeout_ms, std::nullopt);
         if (const auto& status = asked.answer.status) {
-            const auto ledger = parse_hash(field_of(*status, "ledger"));
+            const auto ledger = parse_hash(status->ledger);
             if (folder != nullptr && ledger && folder->is_foreign(LedgerId{*ledger}))
                 return NodeAnswer{address, std::nullopt, "belongs to another ring than " + folder->name()};
             const auto now_ms = moment_now().wall_us / 1000;
-            asked.answer.clock_ahead_s =
-                parse_number<std::int64_t>(field_of(*status, "time_ms")).value_or(now_ms) / 1000 - now_ms / 1000;
+            asked.answer.clock_ahead_s = status->time_ms.value_or(now_ms) / 1000 - now_ms / 1000;
         }
         return asked.answer;
     };

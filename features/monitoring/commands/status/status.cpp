@@ -64,7 +64,7 @@ nlohmann::json answers_as_json(const std::vector<NodeAnswer>& answers, Health he
     auto nodes = nlohmann::json::array();
     for (const auto& answer : answers) {
         nlohmann::json one{{"address", answer.address}, {"answered", answer.status.has_value()}};
-        if (answer.status) one["status"] = *answer.status;
+        if (answer.status) one["status"] = answer.status->json;
         else one["error"] = answer.problem;
         nodes.push_back(std::move(one));
     }
@@ -77,7 +77,7 @@ nlohmann::json answers_as_json(const std::vector<NodeAnswer>& answers, Health he
 std::optional<std::uint64_t> sequence_of(const std::vector<NodeAnswer>& answers) {
     std::optional<std::uint64_t> highest;
     for (const auto& answer : answers) {
-        if (answer.status) highest = std::max(highest, parse_number(field_of(*answer.status, "sequence")));
+        if (answer.status) highest = std::max(highest.value_or(0), answer.status->sequence);
     }
     return highest;
 }
@@ -157,15 +157,13 @@ Result<ChosenRing> ring_to_ask(const StatusOptions& options, int timeout_ms) {
 std::vector<NodeAnswer> ask_ring(const ChosenRing& ring, int timeout_ms, const StatusAccess& access) {
     if (ring.nodes.empty()) return {{ring.folder->name(), std::nullopt, "no node is running"}};
     auto found = ask_all(ring.nodes, timeout_ms, access, ring.folder.get());
-    const auto knows = [](const NodeAnswer& one) { return one.status && one.status->contains("living"); };
+    const auto knows = [](const NodeAnswer& one) { return one.status && one.status->living; };
     const auto first = std::ranges::find_if(found, knows);
     if (ring.is_listed || first == found.end()) return found;
     std::vector<std::string> others;
-    for (const auto& living : first->status->at("living")) {
-        const auto is_it = [&](const NodeAnswer& one) {
-            return one.status && field_of(*one.status, "node") == field_of(living, "node");
-        };
-        if (std::ranges::none_of(found, is_it)) others.push_back(as_seen_from_here(field_of(living, "address")));
+    for (const auto& living : *first->status->living) {
+        const auto is_it = [&](const NodeAnswer& one) { return one.status && one.status->node == living.node; };
+        if (std::ranges::none_of(found, is_it)) others.push_back(as_seen_from_here(living.address));
     }
     std::vector<NodeAnswer> answers;
     for (const auto& one : found) {
@@ -175,9 +173,8 @@ std::vector<NodeAnswer> ask_ring(const ChosenRing& ring, int timeout_ms, const S
         // Omit nodes that reject our status key, as nodes on other machines may do.
         if (one.cause != NodeAnswer::Cause::key) answers.push_back(std::move(one));
     }
-    std::ranges::stable_sort(answers, {}, [](const NodeAnswer& one) {
-        return one.status ? one.status->value("node", limits::nodes_max) : limits::nodes_max;
-    });
+    std::ranges::stable_sort(answers, {},
+                             [](const NodeAnswer& one) { return one.status ? one.status->node : limits::nodes_max; });
     return answers;
 }
 
@@ -207,10 +204,9 @@ int watch(const StatusOptions& options, int timeout_ms, const StatusAccess& acce
 /// On multiple machines, each data folder has its own tokens, unless a mounted secret overrides them.
 bool has_other_token(const NodeAnswer& node, const std::string& data, const HttpTokenFile& file) {
     std::error_code ignored;
-    const bool is_replicated = node.status->contains("copies");
-    if (!is_replicated || std::filesystem::exists(file.secret, ignored)) return false;
+    if (!node.status->is_replicated || std::filesystem::exists(file.secret, ignored)) return false;
     return std::ranges::none_of(RegisterFiles::living_in(data), [&](const auto& own) {
-        return fmt::format("{:016x}", own.second.incarnation.value) == field_of(*node.status, "incarnation");
+        return fmt::format("{:016x}", own.second.incarnation.value) == node.status->incarnation;
     });
 }
 
@@ -221,15 +217,15 @@ int print_pages(const StatusOptions& options, const std::vector<NodeAnswer>& ans
     if (!token) return fail("status", token.error().message(), exit_usage);
     auto links = nlohmann::json::array();
     for (const auto& answer : answers) {
-        const auto port = answer.status ? answer.status->value("http_port", 0) : 0;
+        const auto port = answer.status ? answer.status->http_port : 0;
         if (port == 0) continue;
         if (has_other_token(answer, options.data(), file)) {
             fmt::print(stderr,
                        "anel status: node {} has its own token; for its link, run this command on its machine\n",
-                       field_of(*answer.status, "node"));
+                       answer.status->node);
             continue;
         }
-        const auto bind = answer.status->value("http_bind", "*");
+        const auto& bind = answer.status->http_bind;
         const auto host =
             is_any_host(bind) ? parse_endpoint(answer.address).value_or(Endpoint{}).host : host_nearby(bind);
         links.push_back(fmt::format("http://{}/{}?token={}", to_text(Endpoint{host, static_cast<std::uint16_t>(port)}),
@@ -257,7 +253,7 @@ std::string warnings_of(const std::vector<NodeAnswer>& answers, const std::strin
 /// has the expected number of members.
 bool all_serve(const ChosenRing& ring, const std::vector<NodeAnswer>& answers) {
     const auto serves = [&](const NodeAnswer& one) {
-        if (!ring.is_listed) return is_serving(one) && !misses_nodes(*one.status);
+        if (!ring.is_listed) return is_serving(one) && !one.status->misses_nodes();
         return accepts_pushes(one);
     };
     return two_rings_of(answers).empty() && std::ranges::all_of(answers, serves);

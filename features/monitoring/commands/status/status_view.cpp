@@ -7,55 +7,33 @@
 #include <map>
 #include <set>
 
-#include "common/text/lines.hpp"
 #include "common/text/plural.hpp"
 #include "ring/core/ledger.hpp"
 #include "ring/core/version.hpp"
 
 namespace anel::command {
 
-std::string field_of(const nlohmann::json& status, const char* key) {
-    const auto found = status.find(key);
-    if (found == status.end() || found->is_null()) return "-";
-    if (found->is_string()) return found->get<std::string>();
-    if (found->is_boolean()) return found->get<bool>() ? "yes" : "no";
-    if (found->is_array()) {
-        std::string list;
-        for (const auto& one : *found) list += (list.empty() ? "" : ",") + one.dump();
-        return list.empty() ? "-" : list;
-    }
-    return found->dump();
-}
-
 namespace {
-
-std::size_t size_of(const nlohmann::json& status, const char* key) {
-    const auto found = status.find(key);
-    return found != status.end() && found->is_array() ? found->size() : 0;
-}
-
-bool is_operational(const nlohmann::json& status) { return field_of(status, "state") == "operational"; }
 
 /// Returns whether the node described by `other` is missing from the member list in `status`. Members are compared by
 /// incarnation, because two separate rings can have the same node ids and epochs.
-bool excludes_node(const nlohmann::json& status, const nlohmann::json& other) {
-    if (!is_operational(status) || size_of(status, "incarnations") == 0) return false;
-    const auto& members = status.at("incarnations");
-    return std::find(members.begin(), members.end(), nlohmann::json(field_of(other, "incarnation"))) == members.end();
+bool excludes_node(const ReportedStatus& status, const ReportedStatus& other) {
+    return status.is_operational() && !status.incarnations.empty() &&
+           std::ranges::count(status.incarnations, other.incarnation) == 0;
 }
 
 std::string difference_of(const NodeAnswer& one, const NodeAnswer& other) {
     if (!one.status || !other.status) return {};
-    const auto ledger = field_of(*one.status, "ledger");
-    if (const auto second = field_of(*other.status, "ledger"); second != ledger) {
+    const auto& ledger = one.status->ledger;
+    if (other.status->ledger != ledger) {
         return fmt::format(
             "two rings: {} has ledger {} in {}, and {} has ledger {} in {}. Remove the address that is not part of "
             "your ring, or correct that node's ANEL_DATA or ANEL_LEDGER\n",
-            one.address, ledger, field_of(*one.status, "data"), other.address, second, field_of(*other.status, "data"));
+            one.address, ledger, one.status->data, other.address, other.status->ledger, other.status->data);
     }
     // Report two rings only if neither node lists the other as a member. If just one does, a join is in progress.
     if (!excludes_node(*one.status, *other.status) || !excludes_node(*other.status, *one.status)) return {};
-    if (one.status->contains("folder_round")) {  // a replicated ledger
+    if (one.status->folder_round) {  // a replicated ledger
         return fmt::format(
             "two rings: {} and {} have not found each other. If this persists, check the network between them, "
             "that they use the same NATS cluster, and that each server has a route to every other one\n",
@@ -85,20 +63,9 @@ std::string clock_warning(const NodeAnswer& answer) {
 
 }  // namespace
 
-bool accepts_pushes(const NodeAnswer& answer) {
-    return answer.status && field_of(*answer.status, "taking_pushes") == "yes";
-}
+bool accepts_pushes(const NodeAnswer& answer) { return answer.status && answer.status->taking_pushes; }
 
-bool is_serving(const NodeAnswer& answer) { return accepts_pushes(answer) && is_operational(*answer.status); }
-
-std::vector<std::string> warnings_of(const NodeAnswer& answer) {
-    std::vector<std::string> lines;
-    if (!answer.status || size_of(*answer.status, "warnings") == 0) return lines;
-    for (const auto& line : answer.status->at("warnings")) {
-        if (line.is_string()) lines.push_back(line.get<std::string>());
-    }
-    return lines;
-}
+bool is_serving(const NodeAnswer& answer) { return accepts_pushes(answer) && answer.status->is_operational(); }
 
 std::string two_rings_of(const std::vector<NodeAnswer>& answers) {
     for (auto one = answers.begin(); one != answers.end(); ++one) {
@@ -109,10 +76,6 @@ std::string two_rings_of(const std::vector<NodeAnswer>& answers) {
     return {};
 }
 
-bool misses_nodes(const nlohmann::json& status) {
-    return size_of(status, "members") < parse_number(field_of(status, "nodes_expected")).value_or(0);
-}
-
 Health health_of(const std::vector<NodeAnswer>& answers) {
     bool answered = false;
     bool ring = false;
@@ -121,9 +84,9 @@ Health health_of(const std::vector<NodeAnswer>& answers) {
         if (!is_serving(answer)) complete = false;
         if (!answer.status) continue;
         answered = true;
-        if (is_operational(*answer.status)) ring = true;
-        if (misses_nodes(*answer.status)) complete = false;
-        if (!warnings_of(answer).empty()) complete = false;
+        if (answer.status->is_operational()) ring = true;
+        if (answer.status->misses_nodes()) complete = false;
+        if (!answer.status->warnings.empty()) complete = false;
         // Compare the nodes' clocks with each other rather than with ours, because ours may be the wrong one.
         for (const auto& other : answers) {
             if (other.status && are_far_apart(answer.clock_ahead_s, other.clock_ahead_s)) complete = false;
@@ -159,13 +122,13 @@ static std::vector<std::string> warning_lines(const std::vector<NodeAnswer>& ans
     std::set<std::string> reported;
     std::vector<std::string> lines;
     for (const auto& answer : answers) {
-        if (answer.status && is_operational(*answer.status) && misses_nodes(*answer.status)) {
-            const auto line =
-                fmt::format("warning: the ring has {} of {} nodes; run anel doctor to find out why",
-                            size_of(*answer.status, "members"), field_of(*answer.status, "nodes_expected"));
+        if (!answer.status) continue;
+        if (answer.status->is_operational() && answer.status->misses_nodes()) {
+            const auto line = fmt::format("warning: the ring has {} of {} nodes; run anel doctor to find out why",
+                                          answer.status->members.size(), answer.status->nodes_expected);
             if (reported.insert(line).second) lines.push_back(line);
         }
-        for (const auto& line : warnings_of(answer)) {
+        for (const auto& line : answer.status->warnings) {
             if (reported.insert(line).second) lines.push_back(fmt::format("warning: {}: {}", answer.address, line));
         }
         if (const auto line = clock_warning(answer); !line.empty()) {
@@ -178,9 +141,9 @@ static std::vector<std::string> warning_lines(const std::vector<NodeAnswer>& ans
 std::string versions_of(const std::vector<NodeAnswer>& answers) {
     std::map<std::string, std::vector<std::string>> builds{{version_text(), {"this program"}}};
     for (const auto& answer : answers) {
-        if (!answer.status || !answer.status->contains("version")) continue;
-        const auto field = [&](const char* key) { return field_of(*answer.status, key); };
-        builds[version_text(field("version"), field("commit"))].push_back("node " + field("node"));
+        const auto& status = answer.status;
+        if (!status || status->version.empty()) continue;
+        builds[version_text(status->version, status->commit)].push_back(fmt::format("node {}", status->node));
     }
     if (builds.size() == 1) return {};
     std::vector<std::string> parts;
@@ -194,8 +157,8 @@ static std::vector<std::string> settings_lines(const std::vector<NodeAnswer>& an
     std::set<std::string> summaries;
     std::vector<std::string> lines;
     for (const auto& answer : answers) {
-        if (!answer.status || !answer.status->contains("settings")) continue;
-        const auto summary = field_of(answer.status->at("settings"), "summary");
+        if (!answer.status || !answer.status->settings_summary) continue;
+        const auto& summary = *answer.status->settings_summary;
         summaries.insert(summary);
         lines.push_back(fmt::format("output at {}: {}", answer.address, summary));
     }
@@ -210,8 +173,8 @@ static std::string mode_line(const std::vector<NodeAnswer>& answers) {
     for (const auto& answer : answers) {
         if (!answer.status) continue;
         const auto& status = *answer.status;
-        if (mode.empty() || field_of(status, "state") == "operational") mode = field_of(status, "mode");
-        (field_of(status, "configured_mode") == "fast" ? fast : strict).push_back(field_of(status, "node"));
+        if (mode.empty() || status.is_operational()) mode = status.mode;
+        (status.configured_mode == "fast" ? fast : strict).push_back(std::to_string(status.node));
     }
     if (mode.empty()) return "";
     if (mode == "fast" || fast.empty()) return "mode: " + mode;
@@ -222,11 +185,13 @@ static std::string mode_line(const std::vector<NodeAnswer>& answers) {
         fmt::join(strict, ","), fmt::join(fast, ","));
 }
 
+using SecondsField = std::optional<std::uint64_t> ReportedStatus::*;
+
 /// Returns the smallest value that any node reports for this field.
-static std::optional<std::uint64_t> smallest_of(const std::vector<NodeAnswer>& answers, const std::string& field) {
+static std::optional<std::uint64_t> smallest_of(const std::vector<NodeAnswer>& answers, SecondsField field) {
     std::optional<std::uint64_t> smallest;
     for (const auto& answer : answers) {
-        const auto value = answer.status ? parse_number(field_of(*answer.status, field.c_str())) : std::nullopt;
+        const auto value = answer.status ? *answer.status.*field : std::nullopt;
         if (value) smallest = std::min(*value, smallest.value_or(*value));
     }
     return smallest;
@@ -240,9 +205,9 @@ static std::string rounded_age(std::uint64_t age_seconds) {
 }
 
 /// Describes the most recent backup or upload across all nodes. Returns an empty string if there is none.
-static std::string age_line(const std::vector<NodeAnswer>& answers, const std::string& what) {
+static std::string age_line(const std::vector<NodeAnswer>& answers, std::string_view what, SecondsField age) {
     constexpr std::uint64_t never_seconds = std::uint64_t{50} * 365 * 86'400;  // the recorded time is 0
-    const auto newest = smallest_of(answers, what + "_age_seconds");
+    const auto newest = smallest_of(answers, age);
     if (!newest) return {};
     return fmt::format("last {}: {}", what, *newest > never_seconds ? "never" : rounded_age(*newest) + " ago");
 }
@@ -252,15 +217,14 @@ static std::vector<std::string> reader_lines(const std::vector<NodeAnswer>& answ
     std::set<std::string> reported;
     std::vector<std::string> lines;
     for (const auto& answer : answers) {
-        if (!answer.status || size_of(*answer.status, "readers") == 0) continue;
-        const auto where = answer.status->contains("copies") ? " at " + answer.address : std::string{};
-        for (const auto& reader : answer.status->at("readers")) {
-            const auto who = field_of(reader, "name") + where;
+        if (!answer.status) continue;
+        const auto where = answer.status->is_replicated ? " at " + answer.address : std::string{};
+        for (const auto& reader : answer.status->readers) {
+            const auto who = reader.name + where;
             if (!reported.insert(who).second) continue;
-            const auto backup = field_of(reader, "backup");
-            lines.push_back(fmt::format(
-                "reader {}{}: {} behind, after sequence {}", who, backup == "-" ? "" : ", the backup in " + backup,
-                plural(parse_number(field_of(reader, "behind")).value_or(0), "message"), field_of(reader, "sequence")));
+            lines.push_back(fmt::format("reader {}{}: {} behind, after sequence {}", who,
+                                        reader.backup ? ", the backup in " + *reader.backup : "",
+                                        plural(reader.behind, "message"), reader.sequence));
         }
     }
     return lines;
@@ -270,10 +234,10 @@ std::set<std::string> risks_of(const std::vector<NodeAnswer>& answers) {
     std::set<std::string> warnings;
     for (const auto& answer : answers) {
         if (!answer.status) continue;
-        if (field_of(*answer.status, "open_to_network") == "yes")
+        if (answer.status->open_to_network)
             warnings.insert(
                 "anyone on the network can write, because ANEL_ALLOW_ANONYMOUS is on; create a key with anel key new");
-        if (const auto risk = field_of(*answer.status, "power_cut_risk"); risk != "-") warnings.insert(risk);
+        if (const auto& risk = answer.status->power_cut_risk) warnings.insert(*risk);
     }
     return warnings;
 }
@@ -289,20 +253,23 @@ std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {
             lines.push_back(fmt::format("{:<{}}{:>4}  {}", answer.address, width, "-", answer.problem));
             continue;
         }
-        const auto field = [&](const char* key) { return field_of(*answer.status, key); };
-        const auto holder = field("holder") == "yes" && field("parked") == "yes" ? "parked" : field("holder");
-        lines.push_back(fmt::format(row, answer.address, width, field("node"), field("state"), field("taking_pushes"),
-                                    field("epoch"), field("members"), field("sequence"), holder,
-                                    field("pending_messages")));
-        if (const auto why = field("refuses_because"); why != "-") lines.back() += "  " + why;
+        const auto& status = *answer.status;
+        const auto yes_or_no = [](bool value) { return value ? "yes" : "no"; };
+        const auto members = status.members.empty() ? "-" : fmt::to_string(fmt::join(status.members, ","));
+        lines.push_back(fmt::format(row, answer.address, width, status.node, status.state,
+                                    yes_or_no(status.taking_pushes), status.epoch, members, status.sequence,
+                                    status.holder && status.parked ? "parked" : yes_or_no(status.holder),
+                                    status.pending_messages));
+        if (status.refuses_because) lines.back() += "  " + *status.refuses_because;
     }
     if (const auto versions = versions_of(answers); !versions.empty()) lines.push_back("versions: " + versions);
     if (auto line = mode_line(answers); !line.empty()) lines.push_back(std::move(line));
     for (auto& line : settings_lines(answers)) lines.push_back(std::move(line));
-    for (const auto* what : {"backup", "upload"}) {
-        if (auto line = age_line(answers, what); !line.empty()) lines.push_back(std::move(line));
+    for (const auto& [what, age] :
+         {std::pair{"backup", &ReportedStatus::backup_age_seconds}, {"upload", &ReportedStatus::upload_age_seconds}}) {
+        if (auto line = age_line(answers, what, age); !line.empty()) lines.push_back(std::move(line));
     }
-    if (const auto window = smallest_of(answers, "idempotency_window_seconds"))
+    if (const auto window = smallest_of(answers, &ReportedStatus::idempotency_window_seconds))
         lines.push_back("idempotency keys: those of the last " + rounded_age(*window) + " are remembered");
     for (auto& line : reader_lines(answers)) lines.push_back(std::move(line));
     for (auto& line : warning_lines(answers)) lines.push_back(std::move(line));

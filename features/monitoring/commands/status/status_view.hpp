@@ -1,17 +1,18 @@
 // Summarizes the nodes' responses as the state of the whole ring. These functions are pure, for ease of testing.
 #pragma once
 
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "features/monitoring/commands/status/reported_status.hpp"
+
 namespace anel::command {
 
 struct NodeAnswer {
     std::string address;
-    std::optional<nlohmann::json> status;  ///< unset if the node did not respond
+    std::optional<ReportedStatus> status;  ///< unset if the node did not respond
     std::string problem;                   ///< a human-readable reason for the missing status
     enum class Cause {
         silence,  ///< the node is down or did not respond
@@ -28,16 +29,10 @@ enum class Health {
     no_answer,  ///< no node answers
 };
 
-/// Returns a status field as text, or "-" if it is missing.
-[[nodiscard]] std::string field_of(const nlohmann::json& status, const char* key);
 /// Whether the node responded and accepts pushes, which it may also do during a view change.
 [[nodiscard]] bool accepts_pushes(const NodeAnswer& answer);
 /// Whether the node is in a view and accepts pushes.
 [[nodiscard]] bool is_serving(const NodeAnswer& answer);
-/// Whether this node's view has fewer members than expected.
-[[nodiscard]] bool misses_nodes(const nlohmann::json& status);
-/// Returns the node's warnings, each with a hint. A node with warnings may still accept messages.
-[[nodiscard]] std::vector<std::string> warnings_of(const NodeAnswer& answer);
 /// Returns a warning if two nodes belong to different rings, and otherwise an empty string.
 [[nodiscard]] std::string two_rings_of(const std::vector<NodeAnswer>& answers);
 /// Lists the builds in use, for example "1.0.0 (commit 4f2a9c1): this program, node 0; 1.1.0 (commit 77be03d): node 1".
