@@ -76,10 +76,13 @@ void FolderWatch::on_file_call(const Program& program, const FileCall& call, con
         const auto offset = static_cast<std::size_t>(call.offset);
         const std::string_view first{static_cast<const char*>(call.pieces[0].iov_base), call.pieces[0].iov_len};
         judge_.check_text(base->second + offset, first);
-    } else if (call.kind == FileCall::truncate && !is_replica_ && program.role == Program::Role::node &&
-               bases_.contains(file->identity)) {
-        // It could freeze before the call, and cut off newer rounds. The next epoch would rewrite them, and hide that.
-        throw Violation{"S5: " + program.name + " truncates output that other nodes write to"};
+    } else if (call.kind == FileCall::truncate && !is_replica_ && program.role == Program::Role::node) {
+        // A node could freeze before the call, and cut off newer rounds. The next epoch would rewrite them, and hide
+        // that. Only a rotated file may be truncated, because its size is final.
+        const auto base = bases_.find(file->identity);
+        if (base != bases_.end() && call.offset > 0 &&
+            base->second == read_segment_head(newest_segment()->bytes)->file_base)
+            throw Violation{"S5: " + program.name + " truncates the file that other nodes write to"};
     } else if (call.kind == FileCall::sync) {
         find_durable();
     } else if (call.kind == FileCall::unlink && program.name == "prune" && number_of_rotated(call.name) != 0) {
