@@ -123,7 +123,7 @@ class Configuration(unittest.TestCase):
         with open(path, "w", encoding="ascii") as file:
             file.write("somebody else's\n")
         self.assert_refused(self.start_in(self.folder.name), 12, "output.txt", "anel repair --adopt")
-        self.assertIn("use --adopt to start a new ledger", self.repair(expected=2))
+        self.assertIn("run anel repair --adopt", self.repair(expected=2))
         self.assertRegex(self.repair("--adopt", "--dry-run"), "set ANEL_FORMAT to choose\nwould be adopted")
         self.assertNotRegex(self.repair("--adopt", "--dry-run", ANEL_FORMAT="classic"), "cannot tell|jsonl")
         self.assertEqual(os.listdir(self.folder.name), ["output.txt"])
