@@ -12,7 +12,7 @@ def digest(client_id, number):
 
 
 def payload(client_id, number, one_line=False):
-    """`one_line`: without line feeds, for clients that push lines."""
+    """`one_line`: without line feeds, or a CR that would be part of the line ending, for clients that push lines."""
     chance = digest(client_id, number)
     text = b"%s %d " % (client_id.encode(), number)
     if chance[0] < 32:
@@ -21,7 +21,7 @@ def payload(client_id, number, one_line=False):
         text += chance.hex().encode() * (chance[1] * 2)
     else:
         text += chance.hex().encode()[:chance[1] % 48]
-    return text.replace(b"\n", b"~") if one_line else text
+    return text.replace(b"\n", b"~").rstrip(b"\r") if one_line else text
 
 
 def timestamp(client_id, number):
