@@ -40,7 +40,7 @@ ALLOWED_INCLUDES = {
     "ring/transport": ["ring/core", "common/os/address.hpp"],
     "ring/driver": ["ring/core", *SYSTEM, "ring/transport/mailbox.hpp"],
     "ring/example": BASE,
-    f"{FEATURES}/*": [*BASE, HTTP],
+    f"{FEATURES}/*": [*BASE, HTTP, JSON],
     f"{FEATURES}/settings": [*BASE, CLI, f"{FEATURES}/replication/engine_address.hpp"],
     f"{FEATURES}/*/commands": [*FOR_PROGRAMS, *BASE, "client", SUPPORT, FEATURES],
     SUPPORT: [*FOR_PROGRAMS, *BASE, f"{FEATURES}/settings", "client"],
