@@ -38,7 +38,9 @@ BOOST_AUTO_TEST_CASE(the_health_of_the_ring_is_read_from_its_nodes) {
 BOOST_AUTO_TEST_CASE(nodes_with_different_ledgers_or_in_different_rings_are_not_reported_as_healthy) {
     const auto member = [](const char* ledger, const char* own, const std::vector<std::string>& view) {
         auto answer = node("operational", true, {0, 1, 2});
-        answer.status->update({{"ledger", ledger}, {"incarnation", own}, {"incarnations", view}});
+        answer.status->ledger = ledger;
+        answer.status->incarnation = own;
+        answer.status->incarnations = view;
         return answer;
     };
     const auto ours = member("1", "a", {"a", "b", "c"});
