@@ -137,7 +137,13 @@ Result<std::vector<std::string>> key_names_in(int parent, const char* path, cons
 }
 
 Result<Certificate> read_stored_certificate(const std::filesystem::path& file) {
-    return read_certificate(file, O_NONBLOCK);
+    // Unlike open(), open_at() reaches a data folder whose parents its owner may not enter.
+    const Descriptor fd{open_at(AT_FDCWD, file.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
+    if (!fd.valid()) return io_failure("read " + file.string(), errno);
+    return parse_certificate(ANEL_TRY(read_small_file(fd.get(), file.string()))).map_error([&](Error error) {
+        error.cause = fmt::format("{} is not a key file: {}", file.string(), error.cause);
+        return error;
+    });
 }
 
 Result<Folders> open_key_folders(const std::filesystem::path& data) {

@@ -1,5 +1,6 @@
 #include "features/replication/shared/key_sync.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -89,7 +90,7 @@ Result<void> KeySync::read_folder() {
         return {};
     }
     if (!ANEL_TRY(keys_are_needed(folders_))) return {};
-    const auto published = read_certificate(folders_.path / ledger_folder / server_public);
+    const auto published = read_certificate(folders_.path / ledger_folder / server_public, O_NONBLOCK);
     const auto server = published ? published->public_key : ANEL_TRY(server_certificate(folders_)).public_key;
     initial_keys_.entries[server] = {std::string{closing_entry}, server};
     const auto clients = ANEL_TRY(client_files(folders_));

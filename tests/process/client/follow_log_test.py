@@ -118,7 +118,7 @@ class Follow(ResumeTest):
         self.ring.nodes[0].start()
         self.assertEqual(self.sender.wait(), 0, self.stderr())
         self.assert_all()
-        self.assertIn("must be between 0.1 and 86400 seconds", self.send("--grace-period", "0", code=2))
+        self.assertIn("must be a duration from 100ms to 1d", self.send("--grace-period", "0", code=2))
 
     def test_a_log_truncated_without_a_copy_is_reported(self):
         self.follow()

@@ -428,7 +428,8 @@ class Journal(WithHistory):
         advice = self.complaint()
         shutil.rmtree(self.data / ".anel")
         self.transcript = ""
-        self.assertIn("the ring has NO KEYS", self.run_hint(advice, None))
+        self.assertIsNone(self.run_hint(advice, None))
+        self.assertIn("the ring has NO KEYS", self.transcript)
 
     def test_a_sender_that_lost_its_session_sends_no_duplicates(self):
         source = self.top / "lines"

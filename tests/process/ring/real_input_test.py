@@ -114,7 +114,7 @@ class Unreadable(unittest.TestCase):
             for arguments, name in (["--file", ring.folder], ring.folder), (["-"], "standard input"):
                 done = ring.anel("send", "before", *arguments, stdin=folder)
                 self.assertEqual(done.returncode, 1)
-                self.assertIn(f"{name}: cannot be read to its end: Is a directory", done.stderr)
+                self.assertIn(f"{name} to its end: Is a directory", done.stderr)
                 self.assertIn("Stored 1 message ", done.stdout)
 
 

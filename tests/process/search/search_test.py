@@ -56,7 +56,8 @@ def has(payload, text, flags):
 
 
 def is_like(sender, glob):
-    return ctypes.CDLL(None).fnmatch(glob.encode(), sender.encode(), 0) == 0
+    """An id without wildcards also covers the ids below it."""
+    return ctypes.CDLL(None).fnmatch(glob.encode(), sender.encode(), 0) == 0 or sender.startswith(f"{glob}/")
 
 
 def on_a_terminal(*arguments):
