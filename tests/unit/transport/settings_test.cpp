@@ -41,13 +41,12 @@ BOOST_AUTO_TEST_CASE(flags_override_the_environment_which_overrides_the_file) {
 
 BOOST_AUTO_TEST_CASE(sizes_and_durations_accept_human_readable_units) {
     constexpr std::uint64_t gib = 1 << 30;
-    for (const auto* text : {"20G", "20g", "20Gi", "20GiB", "20 GiB", "20480M", "21474836480"}) {
+    for (const auto* text : {"20G", "20g", "20Gi", "20GiB", "20 GiB", "20  G ", "20480M", "21474836480"}) {
         BOOST_TEST(parse_bytes(text).value_or(0) == 20 * gib, text);
     }
     BOOST_TEST(parse_bytes("20GB").value() == 20'000'000'000U);
     BOOST_TEST(parse_bytes("1.5T").value() == 1536 * gib);
-    for (const auto* text :
-         {"", "G", "-1G", "1.G", ".5G", "1.2.3G", "1.000", "1,5G", "1  G", "1 ", "20X", "1e3", "99999999T"}) {
+    for (const auto* text : {"", "G", "-1G", "1.G", ".5G", "1.2.3G", "1.000", "1,5G", "20X", "1e3", "99999999T"}) {
         BOOST_TEST(!parse_bytes(text), text);
     }
     const auto days = [](const char* text) { return parse_duration(text, std::chrono::days{1}).value_or(0); };
