@@ -109,6 +109,7 @@ class Rollback(unittest.TestCase):
         with Ring(BINARIES, nodes=1) as ring:
             ring.wait_healthy()
             push_text(ring, 0, "first")
+            self.assertEqual(ring.anel("rotate").returncode, 0)  # an export takes only rotated files
             ring.stop()
             self.assertEqual(ring.anel("migrate", ring.data, ring.data + ".new").returncode, 0)
             for code, command, *more in ((1, "watch", "--sequence", "1.."), (0, "read"), (0, "verify"),
