@@ -33,7 +33,7 @@ up cluster_sync_1 rounds
 sends "in a container"
 [ "$(docker top "$(containers cluster_sync_1)" -o pid,ruid,comm | awk '$3 == "aneld" { print $2 }')" = $student ] ||
     fail "aneld does not run as the student"
-inside cluster_sync_1 anel read --cursor-file /shared_data/cursor >/dev/null || fail "anel cannot create a file"
+inside cluster_sync_1 sh -c 'anel read --cursor-file /shared_data/cursor >/dev/null' || fail "anel cannot create a file"
 ! inside cluster_sync_1 touch /shared_data/of_root 2>/dev/null || fail "root can create a file"
 
 wait_until "$healthy_within" "the terminal shows no message" has_said rounds "Mensagem: in a container"
