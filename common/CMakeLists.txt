@@ -12,11 +12,13 @@ if(NOT ANEL_PROGRAMS)
 endif()
 
 add_library(common_system STATIC
-  cli/arguments.cpp cli/command.cpp cli/console.cpp cli/quantity.cpp
-  files/durable_file.cpp files/env.cpp files/file_lock.cpp files/files.cpp files/folder.cpp files/folder_errors.cpp
-  files/folder_lock.cpp files/folder_version.cpp files/state_lock.cpp
-  files/mapped_page.cpp files/path_walk.cpp files/permissions.cpp files/power_cut_risk.cpp files/privilege.cpp
-  files/bad_blocks.cpp files/remove_tree.cpp
+  cli/arguments.cpp cli/command.cpp cli/console.cpp cli/quantity.cpp cli/shell_command.cpp
+  files/io/bad_blocks.cpp files/io/durable_file.cpp files/io/env.cpp files/io/file.cpp files/io/file_lock.cpp
+  files/io/folder.cpp files/io/handle.cpp files/io/io_errors.cpp files/io/mapped_page.cpp files/io/reading.cpp
+  files/io/stored_bytes.cpp files/io/state_lock.cpp files/io/system_calls.cpp
+  files/users/path_walk.cpp files/users/permissions.cpp files/users/privilege.cpp files/users/root_files.cpp
+  files/data_folder/folder_errors.cpp files/data_folder/folder_lock.cpp files/data_folder/folder_version.cpp
+  files/data_folder/folders.cpp files/data_folder/power_cut_risk.cpp files/data_folder/remove_tree.cpp
   hash/crc32c.cpp hash/sha256.cpp
   os/address.cpp os/cgroup.cpp os/log.cpp os/log_writer.cpp os/optional_program.cpp os/systemd.cpp os/worker.cpp)
 target_link_libraries(common_system PUBLIC anel_common Threads::Threads

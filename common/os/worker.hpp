@@ -4,7 +4,7 @@
 #include <deque>
 #include <functional>
 
-#include "common/files/env.hpp"
+#include "common/files/io/env.hpp"
 
 namespace anel {
 

@@ -94,8 +94,12 @@ Result<Certificate> parse_certificate(std::string_view text) {
     return certificate;
 }
 
-Result<Certificate> read_certificate(const std::filesystem::path& file, int flags) {
-    return parse_certificate(ANEL_TRY(read_small_file(file, flags))).map_error([&](Error error) {
+Result<Certificate> read_certificate(const std::filesystem::path& file) {
+    return parse_key_file(ANEL_TRY(read_small_file(file)), file);
+}
+
+Result<Certificate> parse_key_file(std::string_view text, const std::filesystem::path& file) {
+    return parse_certificate(text).map_error([&](Error error) {
         error.cause = fmt::format("{} is not a key file: {}", file.string(), error.cause);
         return error;
     });

@@ -37,8 +37,9 @@ struct Certificate {
 [[nodiscard]] Result<Certificate> parse_certificate(std::string_view text);
 /// Reads and parses a key file. Errors include the file name.
 /// Fails with `io_failed` if the file is unreadable, or with `malformed`.
-/// @param flags  see read_small_file()
-[[nodiscard]] Result<Certificate> read_certificate(const std::filesystem::path& file, int flags = 0);
+[[nodiscard]] Result<Certificate> read_certificate(const std::filesystem::path& file);
+/// Like parse_certificate(), but errors include the name of the file that the text is from.
+[[nodiscard]] Result<Certificate> parse_key_file(std::string_view text, const std::filesystem::path& file);
 /// Serializes a certificate. Metadata values must not contain quotes or newlines.
 [[nodiscard]] std::string text_of(const Certificate& certificate);
 

@@ -2,6 +2,6 @@
 # contents and the recovery of an interrupted update, so those two are in ../repair.
 target_sources(ring_extras PRIVATE
   backup.cpp backup_archives.cpp backup_healing.cpp backup_staging.cpp backup_unchanged.cpp backup_update.cpp claim.cpp
-  hold.cpp ledger_snapshot.cpp migrate.cpp restore.cpp restore_limit.cpp)
+  copy_steps.cpp hold.cpp migrate.cpp restore.cpp restore_limit.cpp)
 target_sources(commands PRIVATE commands/commands.cpp)
 target_sources(anel-extras PRIVATE commands/backup.cpp commands/restore.cpp)

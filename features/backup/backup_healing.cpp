@@ -4,9 +4,8 @@
 #include <algorithm>
 #include <set>
 
-#include "common/files/bad_blocks.hpp"
-#include "common/files/durable_file.hpp"
-#include "common/hash/crc32c.hpp"
+#include "common/files/io/bad_blocks.hpp"
+#include "common/files/io/durable_file.hpp"
 #include "features/backup/backup_steps.hpp"
 #include "features/repair/healing/heal_steps.hpp"
 #include "features/repair/surviving_manifest.hpp"
@@ -15,49 +14,25 @@
 namespace anel {
 namespace {
 
-/// Returns the checksums of the text after the checkpoint, which are only in the journal.
-Result<std::vector<TextPart>> recent_parts(const LedgerView& view, OutputReader& output) {
-    const auto snapshot = ANEL_TRY(take_snapshot(view, output));
-    const auto& mark = snapshot.untrimmed.mark;
-    // Adopted text gets its checksum only with the first checkpoint.
-    std::vector<TextPart> parts;
-    if (!mark) parts.push_back({.bytes = {0, view.file.identity().adopted_bytes}, .crc = 0, .is_exempt = true});
-    for (std::size_t at = 0; const auto& segment : snapshot.segments) {
-        TextPart filler{{segment->header().gap_begin, segment->header().base_offset}, 0};
-        ANEL_TRY(for_each_filler(filler.bytes.begin, filler.bytes.end, [&](std::string_view text, std::uint64_t) {
-            filler.crc = crc32c(as_bytes(text), *filler.crc);
-            return Result<void>{};
-        }));
-        parts.push_back(filler);
-        for (std::uint64_t slot = 1, slots = snapshot.ends[at++].slots; slot <= slots; ++slot) {
-            const auto entry = index_entry(ANEL_TRY(segment->header_at(slot)), {});
-            parts.push_back({{entry.output_offset, entry.output_end()}, entry.text_crc, entry});
-        }
-    }
-    std::erase_if(parts, [&](const TextPart& part) { return mark && part.bytes.end <= mark->output_end; });
-    return parts;
-}
-
 class BackupCheck {
 public:
-    BackupCheck(const LedgerView& from, OutputReader& output, DurableRounds& old, std::uint64_t output_end,
-                const Progress& progress)
-        : from_{from}, output_{output}, old_{old}, output_end_{output_end}, progress_{progress} {}
+    BackupCheck(const LedgerSnapshot& source, const LedgerSnapshot& old, const Position& end, const Progress& progress)
+        : from_{source}, old_{old}, end_{end.round, end.sequence, end.output_end}, progress_{progress} {}
 
     Result<Healed> run(bool verifies) {
         // If the backup's list of contents is damaged, verify all files. This update will then write a new list.
         const auto listed = read_contents(folders_);
         if (listed && *listed) contents_ = **listed;
         healed_.series = contents_.series;
-        verifies = verifies || !listed || !ANEL_TRY(is_named(folders_.anel.get(), verified_marker));
+        verifies = verifies || !listed || !ANEL_TRY(folders_.anel.has(verified_marker));
         const auto faults = verifies ? ANEL_TRY(verify_old_text()) : std::vector<VerifyFinding>{};
         // Force a full check on every update until the faults are fixed.
-        if (!faults.empty()) sys::unlink(folders_.anel.get(), verified_marker);
+        if (!faults.empty()) folders_.anel.try_remove(verified_marker);
         for (const auto& fault : faults) suspects_.insert(fault.file);
         for (const auto& gap : mark_.gaps) {
             if (verifies && gap.is_lost != 0) suspects_.insert(manifest_.with_offset(gap.bytes.begin).number);
         }
-        remove_abandoned(folders_.data.get(), "backup");
+        remove_abandoned(folders_.data, "backup");
         const auto oldest = ANEL_TRY(old_.output().oldest()).number;
         for (const auto& file : manifest_) {
             const bool is_expected = contents_.is_listed() ? contents_.has_file(file.number) : file.number >= oldest;
@@ -86,19 +61,18 @@ private:
     }
 
     [[nodiscard]] std::optional<std::uint64_t> size_of(const std::string& name) const {
-        const auto status = status_at(folders_.data.get(), name.c_str());
+        const auto status = folders_.data.find(name);
         return status ? std::optional{status->bytes} : std::nullopt;
     }
 
     Result<void> check(const OutputFile& file) {
         const bool is_newest = file == manifest_.back();
-        const auto end = is_newest ? TextEnd{old_.last_round(), old_.last_sequence(), output_end_}
-                                   : end_before(manifest_.after(file.number));
+        const auto end = is_newest ? end_ : end_before(manifest_.after(file.number));
         const std::string plain = is_newest ? output_name : rotated_name(file.number);
         const auto archive = archive_name(file.number);
-        if (!is_newest && size_of(plain) && has_archive(from_.folders, file.number)) {
-            old_.close_files();  // some shares cannot delete an open file
-            if (ANEL_TRY(swap_in_archive(from_, output_, folders_, file))) contents_.text.erase(archive);
+        if (!is_newest && size_of(plain) && has_archive(from_.folders(), file.number)) {
+            old_.close_rotated_files();  // some shares cannot delete an open file
+            if (ANEL_TRY(swap_in_archive(from_.output(), folders_, file))) contents_.text.erase(archive);
         }
         const auto archive_bytes = is_newest ? std::nullopt : size_of(archive);
         auto name = archive_bytes || (contents_.text.contains(archive) && !size_of(plain)) ? archive : plain;
@@ -122,47 +96,45 @@ private:
 
     /// Returns whether the file and its index are intact afterwards.
     Result<bool> heal_file(const OutputFile& file) {
-        old_.close_files();
-        auto backup = ANEL_TRY(open_to_read(folders_.path));
+        old_.close_rotated_files();
         if (!source_) {
-            ANEL_TRY(check_manifest_is_whole(backup.view(), backup.output));
-            source_.emplace(ANEL_TRY(HealSource::open(from_.folders.path)));
-            recent_ = ANEL_TRY(recent_parts(backup.view(), backup.output));
+            ANEL_TRY(check_manifest_is_whole(old_.view(), old_.output()));
+            source_.emplace(ANEL_TRY(HealSource::open(from_.folders().path)));
         }
-        const HealOptions options{.folder = folders_.path, .source = from_.folders.path, .progress = progress_};
-        HealReport report;
-        const Healing healing{backup.view(), backup.output, mark_, *source_, options, report, true, recent_};
+        const Healing healing{
+            .ledger = old_, .end = end_, .source = *source_, .progress = progress_, .is_backup = true};
         // A file that is healed only in part has the right size, so only a full check can find it again.
-        sys::unlink(folders_.anel.get(), verified_marker);
-        ANEL_TRY(fsync_folder(folders_.anel.get(), ledger_folder));
-        ANEL_TRY(IndexHealer{healing}.heal(file));
-        ANEL_TRY(file == manifest_.back() ? heal_in_place(healing, file) : heal_rotated(healing, file));
+        folders_.anel.try_remove(verified_marker);
+        ANEL_TRY(folders_.anel.sync());
+        HealReport report;
+        IndexPlanner indexes{healing};
+        ANEL_TRY(anel::heal_file(healing, indexes, file, report));
+        old_.close_rotated_files();
         healed_.replaced.insert(healed_.replaced.end(), report.healed.begin(), report.healed.end());
-        if (!report.left.empty() && !ANEL_TRY(backup.output.is_removed(file))) healed_.is_verified = false;
+        if (!report.left.empty() && !ANEL_TRY(old_.output().is_removed(file))) healed_.is_verified = false;
         return report.left.empty();
     }
 
-    LedgerView from_;
-    OutputReader& output_;  ///< the source's output
-    DurableRounds& old_;
-    std::uint64_t output_end_;
+    const LedgerSnapshot& from_;
+    const LedgerSnapshot& old_;
+    TextEnd end_;
     const Progress& progress_;
-    const Folders& folders_ = old_.ledger().folders;
+    const Folders& folders_ = old_.folders();
     Manifest manifest_ = old_.output().manifest();
-    CheckpointMark mark_ = old_.ledger().mark.value_or(CheckpointMark{});
+    const CheckpointMark& mark_ = old_.mark();
     BackupContents contents_;
     std::set<std::uint64_t> suspects_;  ///< the files to heal even if their sizes are right
     std::optional<HealSource> source_;  ///< unset until a file needs healing
-    std::vector<TextPart> recent_;
+
     Healed healed_;
 };
 
 }  // namespace
 
-Result<Healed> heal_backup(const LedgerView& from, OutputReader& output, DurableRounds& old, std::uint64_t output_end,
-                           bool verifies, const Progress& progress) {
+Result<Healed> heal_backup(const LedgerSnapshot& source, const LedgerSnapshot& old, bool verifies,
+                           const Progress& progress) {
     BadBlocks bad_blocks;
-    return BackupCheck{from, output, old, output_end, progress}.run(verifies);
+    return BackupCheck{source, old, ANEL_TRY(old.end()), progress}.run(verifies);
 }
 
 }  // namespace anel

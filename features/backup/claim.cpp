@@ -7,11 +7,11 @@
 #include <cerrno>
 #include <functional>
 
-#include "common/files/durable_file.hpp"
-#include "common/files/file_lock.hpp"
-#include "common/files/folder_lock.hpp"
-#include "common/files/privilege.hpp"
-#include "common/files/remove_tree.hpp"
+#include "common/files/data_folder/folder_lock.hpp"
+#include "common/files/data_folder/remove_tree.hpp"
+#include "common/files/io/durable_file.hpp"
+#include "common/files/io/file_lock.hpp"
+#include "common/files/users/privilege.hpp"
 #include "common/text/lines.hpp"
 #include "features/repair/backup_commit.hpp"
 #include "features/repair/ledger_files.hpp"
@@ -38,17 +38,17 @@ bool is_ledger_name(const std::string& name) {
 }
 
 Result<void> create_target(const std::filesystem::path& path, mode_t mode) {
-    if (status_at(AT_FDCWD, path.c_str())) return {};
-    if (mkdir_guarded(path, mode) != 0) return unusable(io_failure("create " + path.string(), errno).value().cause);
-    const auto parent = ANEL_TRY(open_folder_to_read(path / ".."));
-    return fsync_folder(parent.data.get(), "the name of the copy");
+    if (find_file(path)) return {};
+    auto created = Folder::create(path, mode);
+    if (created) return {};
+    return created.error().code == ErrorCode::sync_failed ? forward_error(created) : unusable(created.error().cause);
 }
 
-Result<Descriptor> claim_target(const Folders& target, std::string_view owner) {
+Result<File> claim_target(const Folders& target, std::string_view owner) {
     const auto path = target.path.string();
     const auto locked = ANEL_TRY(open_folder_to_read(target.path));
-    ANEL_TRY(take_exclusive_folder_lock(locked.data.get(), locked));
-    auto names = ANEL_TRY(list_names(target.data.get(), path));
+    ANEL_TRY(take_exclusive_folder_lock(locked.data, locked));
+    auto names = ANEL_TRY(target.data.names());
     std::erase_if(names, [](const auto& name) { return is_placeholder(name) || is_leftover(name); });
     // The ledger is copied first and deleted last. Output without a ledger is therefore the user's.
     const bool is_unfinished = ANEL_TRY(marker_has_text(target, Marker::unfinished, owner));
@@ -59,23 +59,23 @@ Result<Descriptor> claim_target(const Folders& target, std::string_view owner) {
             "move it aside, or specify a new folder");
     }
     ANEL_TRY(put_marker(target, Marker::unfinished, owner));
-    auto marker = ANEL_TRY(open_existing(target.data.get(), name_of(Marker::unfinished), O_RDONLY));
-    if (lock_file(marker.get(), LockKind::exclusive) == Lock::busy)
+    auto marker = ANEL_TRY(target.data.open_file(name_of(Marker::unfinished)));
+    if (marker.lock(LockKind::exclusive) == Lock::busy)
         return unusable(path + " is specified twice, or another command is writing to it");
     ANEL_TRY(clear_target(target));
     return marker;
 }
 
 Result<void> clear_target(const Folders& target) {
-    auto names = ANEL_TRY(list_names(target.data.get(), target.path.string()));
+    auto names = ANEL_TRY(target.data.names());
     std::erase_if(names, std::not_fn(is_part_of_copy));
     std::ranges::partition(names, std::not_fn(is_ledger_name));
     for (const auto& name : names) {
         // A power cut must not leave output without a ledger, which would look like the user's.
-        if (is_ledger_name(name)) ANEL_TRY(fsync_folder(target.data.get(), target.path.string()));
-        ANEL_TRY(remove_tree(target.path, name));
+        if (is_ledger_name(name)) ANEL_TRY(target.data.sync());
+        ANEL_TRY(remove_tree(target.data, name));
     }
-    return names.empty() ? Result<void>{} : fsync_folder(target.data.get(), target.path.string());
+    return names.empty() ? Result<void>{} : target.data.sync();
 }
 
 }  // namespace anel

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/files/folder.hpp"
+#include "common/files/data_folder/folders.hpp"
 
 namespace anel {
 
@@ -26,7 +26,7 @@ namespace anel {
 /// Also fails with `disk_full`, `io_failed` or `sync_failed`.
 /// @param owner  the marker's text, by which a command recognizes its own earlier attempt
 /// @return the marker, which stays locked as long as it is open
-[[nodiscard]] Result<Descriptor> claim_target(const Folders& target, std::string_view owner);
+[[nodiscard]] Result<File> claim_target(const Folders& target, std::string_view owner);
 
 /// Deletes the partial copy in a claimed folder, but keeps the marker and all unrelated files.
 /// Fails with `io_failed` or `sync_failed`.

@@ -4,7 +4,6 @@
 
 #include <utility>
 
-#include "common/files/privilege.hpp"
 #include "common/text/escape.hpp"
 #include "features/reading/reader_names.hpp"
 #include "features/repair/backup_contents.hpp"
@@ -25,7 +24,6 @@ std::string text_of_path(const std::filesystem::path& target) {
 }
 
 Result<std::uint64_t> series_of(const std::filesystem::path& target) {
-    const PermissionsFor reading{target};
     auto backup = ANEL_TRY(open_folder_to_read(target));
     ANEL_TRY(open_inner_folders(backup));
     return ANEL_TRY(read_contents(backup)).value_or(BackupContents{}).series;
@@ -37,7 +35,6 @@ BackupHold::BackupHold(std::filesystem::path folder, const std::filesystem::path
     : folder_{std::move(folder)}, target_{target}, path_{text_of_path(target)}, stem_{name_for_target(path_)} {}
 
 void BackupHold::change(const std::function<Result<void>(const Folders&)>& step) {
-    const PermissionsFor writing{folder_};
     const auto done = open_folder_to_read(folder_).and_then([&](Folders folders) -> Result<void> {
         if (!ANEL_TRY(open_inner_folders(folders)) || ANEL_TRY(has_marker(folders, Marker::backup))) return {};
         return step(folders);

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "common/files/folder.hpp"
+#include "common/files/data_folder/folders.hpp"
 #include "ring/core/ledger.hpp"
 
 namespace anel {
@@ -35,7 +35,7 @@ public:
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
 private:
-    /// Runs a step with the data folder's permissions, unless that folder is a backup itself.
+    /// Runs a step on the data folder, unless that folder is a backup itself.
     void change(const std::function<Result<void>(const Folders&)>& step);
 
     std::filesystem::path folder_;

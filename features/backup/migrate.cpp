@@ -2,25 +2,25 @@
 
 #include <fmt/format.h>
 
-#include "common/files/folder_lock.hpp"
-#include "common/files/privilege.hpp"
-#include "common/files/remove_tree.hpp"
+#include "common/files/data_folder/folder_lock.hpp"
+#include "common/files/data_folder/remove_tree.hpp"
+#include "common/files/users/privilege.hpp"
 #include "features/backup/backup_steps.hpp"
 #include "features/backup/claim.hpp"
-#include "features/reading/opened_ledger.hpp"
 #include "features/reading/reader_names.hpp"
 #include "ring/ledger/markers.hpp"
+#include "ring/ledger/opened_ledger.hpp"
 
 namespace anel {
 namespace {
 
-Result<void> adopt_copy(const std::filesystem::path& copy, const Progress& progress) {
+Result<void> adopt_copy(const Folders& copy, const Progress& progress) {
     RepairOptions options;
-    options.folder = copy;
+    options.folder = copy.path;
     options.mode = RepairMode::adopt;
     options.progress = progress;
     const auto report = ANEL_TRY(repair(options));
-    if (report.old_ledger) (void)remove_tree(copy, *report.old_ledger);  // the source still has the old ledger
+    if (report.old_ledger) (void)remove_tree(copy.data, *report.old_ledger);  // the source still has the old ledger
     return {};
 }
 
@@ -29,7 +29,6 @@ Result<void> adopt_copy(const std::filesystem::path& copy, const Progress& progr
 Result<std::string> names_of_copies(const std::vector<std::filesystem::path>& targets) {
     std::string names;
     for (const auto& target : targets) {
-        const PermissionsFor reading{target};
         const auto copy = ANEL_TRY(open_to_read(target));
         names += fmt::format("{} {}\n", copy.file.present().inode, copy.file.present().created_ns);
     }
@@ -43,7 +42,6 @@ Result<bool> open_copies(const Folders& source, const std::vector<std::filesyste
     if (!names || !ANEL_TRY(marker_has_text(source, Marker::moved, *names))) return false;
     bool was_unfinished = false;
     for (const auto& target : targets) {
-        const PermissionsFor writing{target};
         const auto copy = ANEL_TRY(open_folder_to_read(target));
         if (ANEL_TRY(has_marker(copy, Marker::unfinished))) was_unfinished = true;
         ANEL_TRY(remove_marker(copy, Marker::unfinished));
@@ -56,7 +54,7 @@ Result<bool> open_copies(const Folders& source, const std::vector<std::filesyste
 Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::vector<std::filesystem::path>& targets,
                                 const Progress& progress) {
     const auto locked = ANEL_TRY(open_folder_to_read(folder));
-    ANEL_TRY(take_exclusive_folder_lock(locked.data.get(), locked));
+    ANEL_TRY(take_exclusive_folder_lock(locked.data, locked));
     ANEL_TRY(check_not_closed(locked));
     const auto source = ANEL_TRY(open_to_read(folder));
     for (const auto& target : targets) ANEL_TRY(add_target_folder(target));
@@ -68,9 +66,8 @@ Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::
     report.is_adopted = was_replica || !same_file(source.file.present(), source.file.identity().file);
 
     std::vector<Folders> copies;
-    std::vector<Descriptor> claims;
+    std::vector<File> claims;
     for (const auto& target : targets) {
-        const PermissionsFor writing{target};
         auto copy = open_target(source.folders, target);
         auto claim = copy.and_then([&](const Folders& opened) { return claim_target(opened, ""); });
         if (!claim && claim.error().code == ErrorCode::folder_unusable) {
@@ -82,15 +79,12 @@ Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::
     }
     for (auto& copy : copies) {
         const bool is_first = &copy == &copies.front();
-        report.copy = ANEL_TRY(copy_ledger(is_first ? folder : targets.front(), copy.path, progress));
+        report.copy =
+            ANEL_TRY(copy_ledger(is_first ? folder : targets.front(), copy.path, BackupKind::one_time, progress));
         if (!report.copy.is_intact()) return damaged_copy_error(folder);
-        const PermissionsFor writing{copy.path};
-        if (is_first && report.is_adopted) ANEL_TRY(adopt_copy(copy.path, progress));
+        if (is_first && report.is_adopted) ANEL_TRY(adopt_copy(copy, progress));
         ANEL_TRY(open_inner_folders(copy));
-        if (is_first && was_replica) {
-            const AsOwner reading;
-            ANEL_TRY(copy_readers(source.folders, copy, report.copy.last_sequence));
-        }
+        if (is_first && was_replica) ANEL_TRY(copy_readers(source.folders, copy, report.copy.last_sequence));
         ANEL_TRY(put_marker(copy, Marker::replica));
         ANEL_TRY(put_marker(copy, Marker::newcomer));
         if (is_first) ANEL_TRY(put_marker(copy, Marker::founder));
@@ -98,7 +92,6 @@ Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::
     // Mark the source as moved before enabling the targets, so that they are never writable at the same time.
     const auto names = ANEL_TRY(names_of_copies(targets));
     ANEL_TRY(put_marker(source.folders, Marker::moved, names));
-    const AsCaller writing;
     for (const auto& copy : copies) ANEL_TRY(remove_marker(copy, Marker::unfinished));
     return report;
 }

@@ -1,7 +1,6 @@
 #include "features/backup/restore_limit.hpp"
 
 #include <fmt/format.h>
-#include <sys/statvfs.h>
 
 #include <algorithm>
 #include <iterator>
@@ -15,15 +14,14 @@ namespace {
 constexpr std::uint64_t kibibyte = 1024;
 
 /// Rounds up to whole blocks, as retention does.
-std::uint64_t space_of(int folder, const std::string& name) {
+std::uint64_t space_of(const Folder& folder, const std::string& name) {
     constexpr std::uint64_t block_bytes = 4096;
-    return (status_at(folder, name.c_str()).value_or(FileStatus{}).bytes + block_bytes - 1) / block_bytes * block_bytes;
+    return (folder.size_of(name) + block_bytes - 1) / block_bytes * block_bytes;
 }
 
-std::uint64_t space_of_all(const Descriptor& folder) {
+std::uint64_t space_of_all(const Folder& folder) {
     std::uint64_t bytes = 0;
-    for (const auto& name : list_names(folder.get(), "the backup").value_or(std::vector<std::string>{}))
-        bytes += space_of(folder.get(), name);
+    for (const auto& name : folder.names().value_or(std::vector<std::string>{})) bytes += space_of(folder, name);
     return bytes;
 }
 
@@ -53,9 +51,9 @@ std::uint64_t TextSizes::last_left_out(std::uint64_t limit) const {
 }
 
 Result<TextSizes> measure_text(const Folders& backup) {
-    const int data = backup.data.get();
+    const auto& data = backup.data;
     TextSizes sizes;
-    const auto names = ANEL_TRY(list_names(data, "the backup"));
+    const auto names = ANEL_TRY(data.names());
     for (const auto& name : names) {
         if (const auto number = rotated_number(name)) sizes.rotated[*number] += space_of(data, name);
     }
@@ -69,7 +67,7 @@ Result<void> check_all_read(const Folders& backup, const TextSizes& sizes, std::
     const auto readers = ANEL_TRY(list_readers(backup));
     const auto slowest = std::ranges::min_element(readers, {}, &ReaderName::committed_to);
     if (slowest == readers.end()) return {};
-    const auto manifest = ANEL_TRY(read_manifest(backup.anel.get()));
+    const auto manifest = ANEL_TRY(read_manifest(backup.anel));
     const auto needed = manifest.with_sequence(slowest->committed_to.next()).number;
     if (needed > left_out) return {};
     return failure(ErrorCode::bad_configuration,
@@ -79,8 +77,7 @@ Result<void> check_all_read(const Folders& backup, const TextSizes& sizes, std::
 }
 
 Error does_not_fit(const Folders& backup, const TextSizes& sizes, const Folders& folder, const Error& error) {
-    struct statvfs disk{};
-    const std::uint64_t available = ::fstatvfs(folder.data.get(), &disk) == 0 ? disk.f_bavail * disk.f_frsize : 0;
+    const std::uint64_t available = folder.data.volume().value_or(VolumeStatus{}).free_bytes;
     const auto ledger_bytes = space_of_all(backup.journal) + space_of_all(backup.checkpoint);
     const auto usable_bytes = available - std::min(available, ledger_bytes);
     // Take half, because the index exists twice during the restore, and the ring needs space for new messages.

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <map>
 
-#include "common/files/folder.hpp"
+#include "common/files/data_folder/folders.hpp"
 
 namespace anel {
 

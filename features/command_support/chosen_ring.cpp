@@ -5,15 +5,13 @@
 
 #include <algorithm>
 #include <atomic>
-#include <cerrno>
-#include <cstring>
 
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
-#include "common/files/folder.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/data_folder/folders.hpp"
+#include "common/files/users/privilege.hpp"
 #include "features/command_support/this_machine.hpp"
-#include "ring/ledger/journal/ledger_file.hpp"
+#include "ring/ledger/ledger_file.hpp"
 #include "ring/ledger/register_files.hpp"
 
 namespace anel::command {
@@ -32,7 +30,7 @@ public:
 
     bool is_foreign(LedgerId ledger) const override {
         if (ledger == ledger_.load()) return false;
-        if (const auto present = LedgerFile::id_at(open_anel().get())) ledger_ = *present;
+        if (const auto present = LedgerFile::id_at(open_anel().value_or(Folder{}))) ledger_ = *present;
         return ledger_.load() != LedgerId{} && ledger_.load() != ledger;
     }
 
@@ -40,18 +38,15 @@ public:
     Result<std::vector<std::string>> read_nodes() const {
         std::vector<std::string> nodes;
         const auto anel = open_anel();
-        if (!anel.valid() && errno == ENOENT) return nodes;
-        if (!anel.valid()) return failure(ErrorCode::io_failed, std::strerror(errno));
-        const auto living = ANEL_TRY(RegisterFiles::living_at(anel.get()));
+        if (!anel && anel.error().error_number == ENOENT) return nodes;
+        if (!anel) return failure(ErrorCode::io_failed, reason_of(anel.error()));
+        const auto living = ANEL_TRY(RegisterFiles::living_at(*anel));
         for (const auto& [id, node] : living) nodes.push_back(as_seen_from_here(node.clients));
         return nodes;
     }
 
 private:
-    Descriptor open_anel() const {
-        const auto path = std::filesystem::path{folder_} / ledger_folder;
-        return Descriptor{open_at(AT_FDCWD, path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC)};
-    }
+    Result<Folder> open_anel() const { return Folder::open(std::filesystem::path{folder_} / ledger_folder, O_PATH); }
 
     std::string folder_;
     mutable std::atomic<LedgerId> ledger_{};  ///< the last id that was read, which spares most calls the disk

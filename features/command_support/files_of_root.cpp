@@ -1,117 +1,36 @@
 #include "features/command_support/files_of_root.hpp"
 
-#include <fcntl.h>
-#include <pwd.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#include <fstream>
-#include <functional>
-
-#include "common/files/folder_version.hpp"
-#include "common/files/path_walk.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/data_folder/folder_version.hpp"
+#include "common/files/users/privilege.hpp"
 #include "features/command_support/this_machine.hpp"
 #include "ring/ledger/markers.hpp"
 
 namespace anel::command {
 namespace {
 
-constexpr auto package_user = "anel";
-
-/// @param may_chown  whether the file can be chowned without the risk of exposing data that is not the ring's
-using Visit = std::function<void(int file, const struct stat& owner, bool may_chown)>;
-
-bool is_closed_to_others(const struct stat& folder) {
-    return folder.st_uid == 0 && (folder.st_mode & (folder.st_gid == 0 ? S_IWOTH : S_IWOTH | S_IWGRP)) == 0;
-}
-
-/// Whether fs.protected_hardlinks is enabled. Without it, link counts cannot be trusted: an attacker could hard-link
-/// /etc/passwd into the folder, and delete the link just before we check the count.
-bool are_hard_links_protected() {
-    int value = 1;
-    std::ifstream{"/proc/sys/fs/protected_hardlinks"} >> value;
-    return value != 0;
-}
-
-Descriptor open_entry(int folder, const std::string& name) {
-    return Descriptor{::openat(folder, name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC)};
-}
-
-struct Visitor {
-    struct stat owner{};
-    const Visit& visit;
-    bool trusts_link_count = are_hard_links_protected();
-
-    /// Walks the tree, visiting each folder after its contents. If a folder were chowned first, its new owner could
-    /// swap its entries during the walk.
-    /// @param is_restored  root restored this entry as part of a ledger
-    void walk(int file, const struct stat& parent, bool is_restored) const {
-        struct stat status{};
-        if (::fstat(file, &status) != 0) return;
-        const bool is_folder = S_ISDIR(status.st_mode);
-        const mode_t open_to_all = is_folder ? S_IROTH | S_IXOTH : S_IROTH;
-        const bool may_chown = is_restored || (status.st_mode & open_to_all) == open_to_all;
-        if (is_folder && (status.st_uid != 0 || may_chown)) {
-            for (const auto& name : list_names(file, "a folder").value_or(std::vector<std::string>{}))
-                walk(open_entry(file, name).get(), status, is_restored && is_closed_to_others(status));
-        }
-        if (status.st_uid != 0 || !(is_folder || (S_ISREG(status.st_mode) && status.st_nlink == 1))) return;
-        visit(file, owner, may_chown && (is_folder || trusts_link_count || is_closed_to_others(parent)));
-    }
-};
-
-void visit_root_files(const std::filesystem::path& folder, const Visit& visit) {
+std::optional<RingFiles> ring_files_in(const std::filesystem::path& folder) {
     const auto folders = open_folder_to_read(folder);
-    struct stat top{};
-    if (!folders || ::fstat(folders->data.get(), &top) != 0) return;
-    if (!check_folder_version(*folders) && !old_format_of(*folders)) return;
-    const AsCaller caller;  // safe even as root, because the code below never reads file contents
-    const int data = folders->data.get();
-    Visitor visitor{top, visit};
-    if (top.st_uid == 0) {  // for example, a backup that root moved into place
-        const auto* user = package_nodes_of(folder).empty() ? nullptr : ::getpwnam(package_user);
-        if (user == nullptr || PathWalk{folder}.is_redirectable()) return;
-        visitor.owner.st_uid = user->pw_uid;
-        visitor.owner.st_gid = user->pw_gid;
-    }
-    const auto ledger = open_entry(data, ledger_folder);
-    struct stat inner{};
-    const bool has_restored_ledger = ledger_owner(ledger.get()) == 0U && ::fstat(ledger.get(), &inner) == 0;
-    for (const auto& name : list_names(data, folder.native()).value_or(std::vector<std::string>{})) {
-        if (!is_name_of_ring(name) && name != name_of(Marker::unfinished)) continue;
-        const auto entry = open_entry(data, name);
-        struct stat status{};
-        const bool is_folder = ::fstat(entry.get(), &status) == 0 && S_ISDIR(status.st_mode);
-        // Output that was restored with the ledger is closed to other users, but open to the ledger's group.
-        const bool came_with_ledger =
-            is_folder ? name == ledger_folder && ledger_owner(entry.get()) == 0U
-                      : has_restored_ledger && status.st_gid == inner.st_gid && (status.st_mode & S_IRGRP) != 0;
-        const bool is_restored = is_closed_to_others(top) || came_with_ledger;
-        // The folder's owner can rename any entry to look like a ring file, so skip all folders except the ledger.
-        if (is_folder && !is_restored && (name != ledger_folder || status.st_uid == 0)) continue;
-        visitor.walk(entry.get(), top, is_restored);
-    }
-    if (top.st_uid == 0) visit(data, visitor.owner, true);
+    if (!folders || (!check_folder_version(*folders) && !old_format_of(*folders))) return std::nullopt;
+    return RingFiles{
+        .data = folders->data,
+        .is_of_ring =
+            [](std::string_view name) { return is_name_of_ring(name) || name == name_of(Marker::unfinished); },
+        .heir = [folder] { return package_nodes_of(folder).empty() ? nullptr : "anel"; }};
 }
 
 }  // namespace
 
 FilesOfRoot count_root_files(const std::filesystem::path& folder) {
-    FilesOfRoot files;
-    visit_root_files(folder, [&](int, const struct stat&, bool may_chown) {
-        ++files.count;
-        if (!may_chown) ++files.kept;
-    });
-    return files;
+    const auto ring = ring_files_in(folder);
+    return ring ? count_root_files(*ring) : FilesOfRoot{};
 }
 
 std::size_t chown_root_files(const std::filesystem::path& folder) {
     if (::geteuid() != 0) return 0;
-    std::size_t count = 0;
-    visit_root_files(folder, [&](int file, const struct stat& owner, bool may_chown) {
-        if (may_chown && ::fchownat(file, "", owner.st_uid, owner.st_gid, AT_EMPTY_PATH) == 0) ++count;
-    });
+    const auto ring = ring_files_in(folder);
+    const auto count = ring ? chown_root_files(*ring) : 0;
     leave_data_folder();  // the folder may have a new owner
     return count;
 }

@@ -6,14 +6,12 @@
 #include <filesystem>
 #include <string>
 
-#include "common/files/privilege.hpp"
 #include "ring/ledger/markers.hpp"
 
 namespace anel::command {
 
 [[nodiscard]] inline bool was_moved(const std::filesystem::path& folder) {
-    std::error_code ignored;
-    return std::filesystem::exists(reachable(folder / ledger_folder / name_of(Marker::moved)), ignored);
+    return find_file(folder / ledger_folder / name_of(Marker::moved)).has_value();
 }
 
 [[nodiscard]] inline std::string moved_text(const std::filesystem::path& folder) {

@@ -5,12 +5,12 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <fstream>
+#include <sstream>
 
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
-#include "common/files/folder.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/data_folder/folders.hpp"
+#include "common/files/users/privilege.hpp"
 #include "common/os/address.hpp"
 #include "common/protocol/endpoint.hpp"
 #include "common/protocol/limits.hpp"
@@ -26,11 +26,11 @@ namespace fs = std::filesystem;
 
 constexpr auto package_settings = "/etc/anel/aneld.env";
 
-bool path_exists(const fs::path& path) { return ::access(path.c_str(), F_OK) == 0; }
+bool path_exists(const fs::path& path) { return callers_file_status(path).has_value(); }
 
 /// Adds the NAME=VALUE lines from a systemd environment file.
 Variables with_file(Variables variables, const fs::path& path) {
-    std::ifstream file{path};
+    std::istringstream file{read_callers_file(path).value_or("")};
     for (std::string line; std::getline(file, line);) {
         auto value = trimmed(line);
         if (value.starts_with('#') || value.starts_with(';') || value.find('=') == value.npos) continue;
@@ -58,8 +58,9 @@ std::string default_data_folder() {
 
 bool has_default_ring() {
     const fs::path folder = default_data_folder();
-    if (!variable("ANEL_DATA").empty() || folder.is_absolute() || path_exists(folder / ledger_folder)) return true;
-    return errno == EACCES && folder != ".";  // a shared_data that we may not enter
+    if (!variable("ANEL_DATA").empty() || folder.is_absolute()) return true;
+    const auto anel = callers_file_status(folder / ledger_folder);
+    return anel || (anel.error().error_number == EACCES && folder != ".");  // a shared_data that we may not enter
 }
 
 Result<std::string> default_folder_to_change() {
@@ -70,7 +71,7 @@ Result<std::string> default_folder_to_change() {
 
 Result<std::string> check_is_of_ring(std::string folder) {
     const auto opened = ANEL_TRY(open_folder_to_read(folder));
-    auto names = ANEL_TRY(list_names(opened.data.get(), folder));
+    auto names = ANEL_TRY(opened.data.names());
     std::erase_if(names, std::not_fn(is_name_of_ring));
     const bool had_ring = std::ranges::any_of(names, [](const auto& name) { return name.starts_with(ledger_folder); });
     if (had_ring || (names.empty() && folder != ".")) return folder;
@@ -82,7 +83,6 @@ Result<std::string> check_is_of_ring(std::string folder) {
 std::string package_file_of(std::string_view id) { return fmt::format("/etc/anel/aneld-{}.env", id); }
 
 std::vector<Variables> package_nodes() {
-    const AsCaller caller;  // the nodes' user may not have access to /etc/anel
     std::vector<Variables> nodes;
     if (!path_exists(package_settings)) return nodes;
     const auto shared = package_variables();
@@ -94,11 +94,11 @@ std::vector<Variables> package_nodes() {
 }
 
 std::vector<Variables> package_nodes_of(const fs::path& folder) {
-    const AsCaller caller;
     auto nodes = package_nodes();
+    const auto wanted = callers_file_status(folder);
     std::erase_if(nodes, [&](Variables& node) {
-        std::error_code ignored;
-        return node["ANEL_DATA"] != folder && !fs::equivalent(node["ANEL_DATA"], folder, ignored);
+        const auto own = callers_file_status(node["ANEL_DATA"]);
+        return node["ANEL_DATA"] != folder && !(own && wanted && own->is_same_as(*wanted));
     });
     return nodes;
 }

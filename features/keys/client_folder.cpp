@@ -7,7 +7,6 @@
 #include <cerrno>
 
 #include "common/base/try.hpp"
-#include "common/files/privilege.hpp"
 #include "common/os/log.hpp"
 #include "features/keys/key_files.hpp"
 
@@ -63,13 +62,12 @@ ClientKeys ClientFolder::read() {
 }
 
 ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
-    const auto anel = reachable(data_ / ledger_folder);
+    const auto anel = data_ / ledger_folder;
     watch_.clear();
     ClientKeys keys;
     // The clients' folder may be created later, or replaced. Watch first and read second, so that no change is missed.
     const auto watch = [&](const std::filesystem::path& path, std::uint32_t events) {
-        std::error_code ignored;
-        if (!watch_.add(path, events) && exists(path, ignored)) keys.certain = false;
+        if (!watch_file(watch_, path, events) && find_file(path)) keys.certain = false;
     };
     watch(anel, IN_CREATE | IN_MOVE | IN_DELETE | IN_ATTRIB);
     watch(anel / server_secret, IN_CLOSE_WRITE);
@@ -113,8 +111,8 @@ ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
     else missed("anel status will need a client key for this node", key.error(), status_key_file);
     // Create the clients folder, so that nodes without the mounted secrets also require keys.
     const bool has_secrets = std::ranges::any_of(*key_files, &ClientFile::is_secret);
-    if (has_secrets && !is_named(folders->anel.get(), clients_folder).value_or(true)) {
-        const auto made = make_folder(*folders, folders->anel.get(), clients_folder);
+    if (has_secrets && !folders->anel.has(clients_folder).value_or(true)) {
+        const auto made = make_folder(*folders, folders->anel, clients_folder);
         if (!made) missed("other nodes may serve clients without a key", made.error());
     }
     for (const auto& file : *key_files) {

@@ -6,11 +6,10 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <cerrno>
 #include <span>
 
 #include "common/base/random_number.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/data_folder/remove_tree.hpp"
 #include "common/text/small_file.hpp"
 #include "ring/transport/key_pair.hpp"
 
@@ -21,28 +20,25 @@ constexpr std::string_view ending = ".key";
 constexpr std::size_t token_letters = 32;
 
 /// Creates the key file unless it exists. If another process creates the file first, that file is kept.
-Result<void> write_missing_key(int folder, const std::string& name, std::string_view text) {
-    if (!ANEL_TRY(is_named(folder, name))) ANEL_TRY(write_key_file(folder, name, text));
+Result<void> write_missing_key(const Folder& folder, const std::string& name, std::string_view text) {
+    if (!ANEL_TRY(folder.has(name))) ANEL_TRY(write_key_file(folder, name, text));
     return {};
 }
 
-Result<void> write_missing_pair(int folder, const std::string& name) {
+Result<void> write_missing_pair(const Folder& folder, const std::string& name) {
     const auto fresh = ANEL_TRY(new_key_pair());
     return write_missing_key(folder, name, text_of(Certificate{fresh.public_key, fresh.secret, {}}));
 }
 
-Result<void> copy_key(int from, const Folders& to, int folder, const std::string& name) {
+Result<void> copy_key(const Folder& from, const Folder& folder, const std::string& name) {
     const auto text = ANEL_TRY(read_key_file(from, name));
-    const PermissionsFor writing{to.path};
     if (!text.empty()) ANEL_TRY(write_missing_key(folder, name, text));
     return {};
 }
 
 std::string new_token() { return fmt::format("{:016x}{:016x}", random_number(), random_number()); }
 
-Result<Descriptor> open_clients(const Folders& folders) {
-    return open_if_exists(folders.anel.get(), clients_folder, ".anel/clients");
-}
+Result<Folder> open_clients(const Folders& folders) { return folders.anel.open_folder(clients_folder); }
 
 std::string file_of(const std::string& name) { return fmt::format("{}{}", name, ending); }
 
@@ -61,16 +57,13 @@ Result<void> check_metadata(const Certificate& certificate) {
 }
 
 Result<Certificate> read_client(const std::filesystem::path& file, bool is_secret) {
-    const auto reached = reachable(file);
-    std::error_code ignored;
+    // Kubernetes secrets are symlinks, but are safe because every update also modifies their folder. For any other link,
+    // we would not notice if its target were deleted.
+    const auto status = find_file(file, is_secret ? 0 : AT_SYMLINK_NOFOLLOW);
     // Compose mounts each secret separately, so the container still sees a file that was deleted on the host.
-    if (hard_link_count(reached, ignored) == 0) {
+    if (status && status->link_count == 0)
         return failure(ErrorCode::malformed, fmt::format("{} was deleted or replaced on the host", file.string()));
-    }
-    // Require a regular file. Reading a pipe would block the node, and we would not notice if a symlink's target were
-    // deleted. Kubernetes secrets are symlinks, but are safe because every update also modifies their folder.
-    const auto kind = is_secret ? status(reached, ignored) : symlink_status(reached, ignored);
-    if (exists(kind) && !is_regular_file(kind)) {
+    if (status && !status->is_regular()) {
         return failure(ErrorCode::malformed, fmt::format("{} is not a regular file", file.string()));
     }
     return read_stored_certificate(file);
@@ -95,41 +88,32 @@ Result<std::vector<ClientFile>> with_secret_clients(const std::filesystem::path&
     for (const auto& name : own) add(name, own_folder, false);
     // `/run/secrets` may belong to another program and be unreadable. That must not lock clients out.
     if (std::error_code ignored; !std::filesystem::exists(secret_clients_folder, ignored)) return files;
-    const auto secrets = ANEL_TRY(key_names_in(AT_FDCWD, secret_clients_folder, secret_clients_folder));
+    const auto secrets = ANEL_TRY(Folder::open(secret_clients_folder).and_then(key_names_in));
     for (const auto& name : secrets) add(name, secret_clients_folder, true);
     return files;
 }
 
 }  // namespace
 
-Result<NewFile> new_key_file(int folder, const std::string& name, std::string_view text) {
+Result<NewFile> new_key_file(const Folder& folder, const std::string& name, std::string_view text) {
     const mode_t mode = name.ends_with(ending) ? 0666 : 0600;
-    auto file = ANEL_TRY(NewFile::create(folder, {.kind = "key", .what = name, .mode = mode}));
+    auto file = ANEL_TRY(NewFile::create(folder, {.kind = "key", .name = name, .mode = mode}));
     ANEL_TRY(file.append({as_bytes(text)}));
     return file;
 }
 
-Result<bool> write_key_file(int folder, const std::string& name, std::string_view text) {
+Result<bool> write_key_file(const Folder& folder, const std::string& name, std::string_view text) {
     return ANEL_TRY(new_key_file(folder, name, text)).publish(name);
 }
 
-Result<std::string> read_key_file(int folder, const std::string& name) {
+Result<std::string> read_key_file(const Folder& folder, const std::string& name) {
     constexpr std::size_t shared_keys_bytes_max = 64 * small_file_bytes_max;  // that file has the keys of all clients
-    const auto fd = ANEL_TRY(open_existing(folder, name, O_RDONLY));
-    if (!fd.valid()) return "";
-    return read_small_file(fd.get(), name, shared_keys_bytes_max);
+    const auto file = ANEL_TRY(folder.open_file(name));
+    return file.valid() ? file.read_small(shared_keys_bytes_max) : "";
 }
 
-Result<Descriptor> open_if_exists(int parent, const char* folder, const std::string& what) {
-    const int fd = open_at(parent, folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0 && errno != ENOENT) return io_failure("open " + what, errno);
-    return Descriptor{fd};
-}
-
-Result<std::vector<std::string>> key_names_in(int parent, const char* path, const std::string& what) {
-    const auto folder = ANEL_TRY(open_if_exists(parent, path, what));
-    if (!folder.valid()) return {};
-    auto names = ANEL_TRY(list_names(folder.get(), what));
+Result<std::vector<std::string>> key_names_in(const Folder& folder) {
+    auto names = ANEL_TRY(folder.names());
     std::erase_if(names, [](const std::string& file) { return file.starts_with('.') || !file.ends_with(ending); });
     for (auto& name : names) name.resize(name.size() - ending.size());
     std::sort(names.begin(), names.end());
@@ -137,13 +121,8 @@ Result<std::vector<std::string>> key_names_in(int parent, const char* path, cons
 }
 
 Result<Certificate> read_stored_certificate(const std::filesystem::path& file) {
-    // Unlike open(), open_at() reaches a data folder whose parents its owner may not enter.
-    const Descriptor fd{open_at(AT_FDCWD, file.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
-    if (!fd.valid()) return io_failure("read " + file.string(), errno);
-    return parse_certificate(ANEL_TRY(read_small_file(fd.get(), file.string()))).map_error([&](Error error) {
-        error.cause = fmt::format("{} is not a key file: {}", file.string(), error.cause);
-        return error;
-    });
+    const auto opened = ANEL_TRY(File::open(file, O_RDONLY | O_NONBLOCK));
+    return parse_key_file(ANEL_TRY(opened.read_small()), file);
 }
 
 Result<Folders> open_key_folders(const std::filesystem::path& data) {
@@ -173,24 +152,24 @@ Result<Certificate> server_certificate(const Folders& folders) {
     const auto path = server_secret_path(folders);
     // Generate a key pair only if there is no public key yet. Clients rely on the existing public key, so replacing it
     // would lock them all out.
-    if (path != secret_ring_key && !ANEL_TRY(is_named(folders.anel.get(), server_public)))
-        ANEL_TRY(write_missing_pair(folders.anel.get(), server_secret));
+    if (path != secret_ring_key && !ANEL_TRY(folders.anel.has(server_public)))
+        ANEL_TRY(write_missing_pair(folders.anel, server_secret));
     auto pair = ANEL_TRY(read_stored_certificate(path));
     if (pair.secret_key.empty()) {
         return failure(ErrorCode::malformed, fmt::format("{} has no secret-key", path.string()));
     }
-    ANEL_TRY(write_missing_key(folders.anel.get(), server_public, text_of({.public_key = pair.public_key})));
+    ANEL_TRY(write_missing_key(folders.anel, server_public, text_of({.public_key = pair.public_key})));
     return pair;
 }
 
 Result<Certificate> status_certificate(const Folders& folders) {
-    ANEL_TRY(write_missing_pair(folders.anel.get(), status_key_file));
+    ANEL_TRY(write_missing_pair(folders.anel, status_key_file));
     return read_client(folders.path / ledger_folder / status_key_file, false);
 }
 
 std::optional<Certificate> read_status_certificate(const std::filesystem::path& data) {
     const auto anel = data / ledger_folder;
-    if (std::error_code ignored; !exists(reachable(anel / clients_folder), ignored)) return std::nullopt;
+    if (!find_file(anel / clients_folder)) return std::nullopt;
     auto own = read_client(anel / status_key_file, false);
     const auto server = read_client(anel / server_public, false);
     if (!own || own->secret_key.empty() || !server) return std::nullopt;
@@ -200,7 +179,7 @@ std::optional<Certificate> read_status_certificate(const std::filesystem::path& 
 
 Result<std::string> http_token(const std::filesystem::path& data, const HttpTokenFile& file) {
     if (std::error_code ignored; std::filesystem::exists(file.secret, ignored)) {
-        const auto text = ANEL_TRY(read_key_file(AT_FDCWD, file.secret));
+        const auto text = ANEL_TRY(read_small_file(file.secret));
         const auto token = text.substr(0, text.find('\n'));
         // The token must be valid in both a URL and a cookie.
         const auto fits = [](char letter) {
@@ -213,8 +192,8 @@ Result<std::string> http_token(const std::filesystem::path& data, const HttpToke
             "openssl rand -hex 16 generates a suitable token");
     }
     const auto folders = ANEL_TRY(open_key_folders(data));
-    ANEL_TRY(write_missing_key(folders.anel.get(), file.name, new_token() + "\n"));
-    auto text = ANEL_TRY(read_key_file(folders.anel.get(), file.name));
+    ANEL_TRY(write_missing_key(folders.anel, file.name, new_token() + "\n"));
+    auto text = ANEL_TRY(read_key_file(folders.anel, file.name));
     text.resize(std::min(text.find('\n'), text.size()));
     if (text.size() >= token_letters) return text;
     return failure(ErrorCode::malformed,
@@ -225,19 +204,19 @@ Result<std::string> http_token(const std::filesystem::path& data, const HttpToke
 Result<bool> keys_are_needed(const Folders& folders) {
     if (!ANEL_TRY(open_clients(folders)).valid()) return false;
     // The ring's key pair is created with the first client key, so its presence shows that a client key once existed.
-    return !ANEL_TRY(clients_with_keys(folders)).empty() || ANEL_TRY(is_named(folders.anel.get(), server_secret)) ||
-           ANEL_TRY(is_named(folders.anel.get(), server_public));
+    return !ANEL_TRY(clients_with_keys(folders)).empty() || ANEL_TRY(folders.anel.has(server_secret)) ||
+           ANEL_TRY(folders.anel.has(server_public));
 }
 
 Result<void> disable_auth(const Folders& folders) {
-    remove_abandoned(ANEL_TRY(open_clients(folders)).get(), "key");
-    if (::unlinkat(folders.anel.get(), clients_folder, AT_REMOVEDIR) != 0)
-        return io_failure("remove .anel/clients to open the ring to everybody", errno);
-    return fsync_folder(folders.anel.get(), ".anel");
+    remove_abandoned(ANEL_TRY(open_clients(folders)), "key");
+    if (const auto removed = folders.anel.remove_empty_folder(clients_folder); !removed)
+        return io_failure("remove .anel/clients to open the ring to everybody", removed.error().error_number);
+    return folders.anel.sync();
 }
 
 Result<std::vector<std::string>> clients_with_keys(const Folders& folders) {
-    return key_names_in(folders.anel.get(), clients_folder, ".anel/clients");
+    return open_clients(folders).and_then(key_names_in);
 }
 
 Result<std::vector<ClientFile>> client_files(const Folders& folders) {
@@ -247,46 +226,40 @@ Result<std::vector<ClientFile>> client_files(const Folders& folders) {
 Result<std::vector<ClientFile>> secret_client_files() { return with_secret_clients({}, {}); }
 
 Result<bool> add_key(const Folders& folders, const std::string& name, const Certificate& certificate) {
-    const int anel = folders.anel.get();
+    const auto& anel = folders.anel;
     const auto write_into = [&](const std::string& folder_name) -> Result<bool> {
-        const auto folder = ANEL_TRY(make_folder(folders, anel, folder_name.c_str()));
-        return write_key_file(folder.get(), file_of(name), text_of(certificate));
+        const auto folder = ANEL_TRY(make_folder(folders, anel, folder_name));
+        return write_key_file(folder, file_of(name), text_of(certificate));
     };
-    if (ANEL_TRY(is_named(anel, clients_folder))) return write_into(clients_folder);
+    if (ANEL_TRY(anel.has(clients_folder))) return write_into(clients_folder);
     // Authentication is enabled as soon as the clients folder exists. Write the first key into a temporary folder and
     // rename that folder, so that a crash cannot leave an empty folder that locks out all clients.
     const auto hidden = fmt::format(".{}.{:016x}", clients_folder, env().random());
     const auto written = write_into(hidden);
-    if (written && sys::rename(anel, hidden.c_str(), clients_folder) == 0) {
-        ANEL_TRY(fsync_folder(anel, ".anel"));
+    if (written && anel.rename(hidden, clients_folder)) {
+        ANEL_TRY(anel.sync());
         return true;
     }
-    std::error_code ignored;
-    std::filesystem::remove_all(reachable(folders.path / ledger_folder / hidden), ignored);
+    static_cast<void>(remove_tree(anel, hidden));
     return written ? write_into(clients_folder) : written;  // another process may have created the folder
 }
 
 Result<bool> revoke_key(const Folders& folders, const std::string& name) {
     const auto folder = ANEL_TRY(open_clients(folders));
-    if (!folder.valid()) return false;
-    if (sys::unlink(folder.get(), file_of(name).c_str()) != 0) {
-        if (errno == ENOENT) return false;
-        return io_failure(fmt::format("remove .anel/clients/{}", file_of(name)), errno);
-    }
-    ANEL_TRY(fsync_folder(folder.get(), ".anel/clients"));
+    if (!ANEL_TRY(folder.remove(file_of(name)))) return false;
+    ANEL_TRY(folder.sync());
     return true;
 }
 
 Result<void> copy_keys(const Folders& from, const Folders& to) {
     for (const auto* name : {server_secret, server_public, page_token_file.name}) {
-        ANEL_TRY(copy_key(from.anel.get(), to, to.anel.get(), name));
+        ANEL_TRY(copy_key(from.anel, to.anel, name));
     }
     const auto names = ANEL_TRY(clients_with_keys(from));
     const auto old = ANEL_TRY(open_clients(from));
     if (!old.valid()) return {};
-    const auto fresh =
-        ANEL_TRY(with_permissions_for(to.path, [&] { return make_folder(to, to.anel.get(), clients_folder); }));
-    for (const auto& name : names) ANEL_TRY(copy_key(old.get(), to, fresh.get(), file_of(name)));
+    const auto fresh = ANEL_TRY(make_folder(to, to.anel, clients_folder));
+    for (const auto& name : names) ANEL_TRY(copy_key(old, fresh, file_of(name)));
     return {};
 }
 

@@ -7,8 +7,8 @@
 
 #include <filesystem>
 
-#include "common/files/durable_file.hpp"
-#include "common/files/folder.hpp"
+#include "common/files/data_folder/folders.hpp"
+#include "common/files/io/durable_file.hpp"
 #include "common/protocol/certificate.hpp"
 
 namespace anel {
@@ -47,16 +47,14 @@ inline constexpr const char* no_client_keys_warning =
 [[nodiscard]] Result<Certificate> read_stored_certificate(const std::filesystem::path& file);
 
 /// Creates a file durably. Other users can read it only if its name ends in ".key". Returns false if it already exists.
-[[nodiscard]] Result<bool> write_key_file(int folder, const std::string& name, std::string_view text);
+[[nodiscard]] Result<bool> write_key_file(const Folder& folder, const std::string& name, std::string_view text);
 /// Like write_key_file(), but leaves it to the caller to give the file its final name.
-[[nodiscard]] Result<NewFile> new_key_file(int folder, const std::string& name, std::string_view text);
+[[nodiscard]] Result<NewFile> new_key_file(const Folder& folder, const std::string& name, std::string_view text);
 /// Returns an empty string if the file does not exist.
-[[nodiscard]] Result<std::string> read_key_file(int folder, const std::string& name);
-/// Returns an invalid descriptor if the folder does not exist.
-/// @param what  describes the folder in error messages
-[[nodiscard]] Result<Descriptor> open_if_exists(int parent, const char* folder, const std::string& what);
+[[nodiscard]] Result<std::string> read_key_file(const Folder& folder, const std::string& name);
+
 /// Returns the sorted names of a folder's `.key` files, without the extension.
-[[nodiscard]] Result<std::vector<std::string>> key_names_in(int parent, const char* path, const std::string& what);
+[[nodiscard]] Result<std::vector<std::string>> key_names_in(const Folder& folder);
 
 /// Returns the hint for a damaged key file. A backup is suggested only for the ring's own key, which admits nobody. A
 /// backup's copy of a client's key may have been revoked, or may grant rights that were taken away.

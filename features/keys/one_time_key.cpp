@@ -1,14 +1,9 @@
 #include "features/keys/one_time_key.hpp"
 
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/mman.h>
-#include <unistd.h>
-
-#include <cerrno>
 
 #include "common/base/try.hpp"
-#include "common/files/errors.hpp"
+#include "common/files/data_folder/errors.hpp"
 #include "features/keys/key_files.hpp"
 #include "ring/ledger/key_announcement.hpp"
 #include "ring/transport/key_pair.hpp"
@@ -26,7 +21,7 @@ std::string announcement_of(const std::string& public_key) {
 }  // namespace
 
 bool is_one_time_key(const std::filesystem::path& data, const std::string& public_key) {
-    return status_at(AT_FDCWD, (data / announcement_of(public_key)).c_str()).has_value();
+    return find_file((data / announcement_of(public_key))).has_value();
 }
 
 Result<std::optional<OneTimeKey>> OneTimeKey::announce(const std::filesystem::path& data) {
@@ -35,19 +30,17 @@ Result<std::optional<OneTimeKey>> OneTimeKey::announce(const std::filesystem::pa
     const auto server = ANEL_TRY(read_stored_certificate(data / ledger_folder / server_public));
     const auto pair = ANEL_TRY(new_key_pair());
     const auto text = text_of(Certificate{pair.public_key, pair.secret, {{"server", server.public_key}}});
-    Descriptor secret{::memfd_create("anel-key", MFD_CLOEXEC)};
-    if (!secret.valid() || ::write(secret.get(), text.data(), text.size()) < 0)
-        return io_failure("create a key", errno);
+    auto secret = ANEL_TRY(File::in_memory("anel-key", text));
     auto name = announcement_of(pair.public_key);
-    const Descriptor file{open_at(folders->data.get(), name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666)};
-    if (!file.valid()) return io_failure("write to " + data.string(), errno);
+    if (const auto file = folders->data.open_file(name, O_WRONLY | O_CREAT | O_EXCL); !file)
+        return io_failure("write to " + data.string(), file.error().error_number);
     return OneTimeKey{std::move(folders->data), std::move(name), std::move(secret)};
 }
 
 OneTimeKey::~OneTimeKey() {
-    if (folder_.valid()) ::unlinkat(folder_.get(), name_.c_str(), 0);
+    if (folder_.valid()) folder_.try_remove(name_);
 }
 
-std::filesystem::path OneTimeKey::key_file() const { return fmt::format("/proc/self/fd/{}", secret_.get()); }
+std::filesystem::path OneTimeKey::key_file() const { return secret_.stable_path(); }
 
 }  // namespace anel

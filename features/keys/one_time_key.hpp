@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-#include "common/files/folder.hpp"
+#include "common/files/data_folder/folders.hpp"
 
 namespace anel {
 
@@ -30,12 +30,12 @@ public:
     [[nodiscard]] std::filesystem::path key_file() const;
 
 private:
-    OneTimeKey(Descriptor folder, std::string name, Descriptor secret)
+    OneTimeKey(Folder folder, std::string name, File secret)
         : folder_{std::move(folder)}, name_{std::move(name)}, secret_{std::move(secret)} {}
 
-    Descriptor folder_;
+    Folder folder_;
     std::string name_;
-    Descriptor secret_;
+    File secret_;
 };
 
 }  // namespace anel

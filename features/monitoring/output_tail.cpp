@@ -1,12 +1,9 @@
 #include "features/monitoring/output_tail.hpp"
 
-#include <fcntl.h>
-
 #include <algorithm>
 #include <span>
 
-#include "common/files/files.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/io/file.hpp"
 
 namespace anel {
 namespace {
@@ -26,13 +23,13 @@ std::string truncated_for_page(std::string_view text) {
 }
 
 OutputTail read_output_tail(const std::string& path, std::size_t lines_max) {
-    const Descriptor file{open_guarded(AT_FDCWD, path.c_str(), O_RDONLY | O_CLOEXEC, 0)};
-    const auto status = file.valid() ? status_at(file.get(), "") : std::nullopt;
+    const auto file = File::open(path).value_or(File{});
+    const auto status = file.status();
     if (!status) return {};
     const auto from = status->bytes - std::min(status->bytes, tail_bytes);
     OutputTail tail{status->bytes, {}};
     std::string text(status->bytes - from, '\0');
-    text.resize(read_at(file.get(), std::as_writable_bytes(std::span{text}), from, path).value_or(0));
+    text.resize(file.read(std::as_writable_bytes(std::span{text}), from).value_or(0));
     // Skip the first line, which may be partial, and any unterminated line at the end.
     std::size_t at = from == 0 ? 0 : text.find('\n') + 1;
     for (auto end = text.find('\n', at); end != std::string::npos; end = text.find('\n', at)) {

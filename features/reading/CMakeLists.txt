@@ -1,11 +1,11 @@
 # Reads messages from a data folder, and the commands read, watch, export, mirror and reader.
 target_sources(ring_reading PRIVATE
-  durable_rounds.cpp excerpt.cpp excerpt_source.cpp folder_reader.cpp folder_reader_check.cpp folder_reader_commit.cpp
-  folder_source.cpp opened_ledger.cpp reader_names.cpp round_lookup.cpp round_watch.cpp)
+  excerpt.cpp excerpt_source.cpp folder_reader.cpp folder_reader_check.cpp folder_reader_commit.cpp
+  folder_source.cpp reader_names.cpp round_lookup.cpp round_watch.cpp)
 target_sources(command_streams PRIVATE
   commands/csv_cell.cpp commands/rows.cpp commands/time_text.cpp commands/read/context.cpp commands/read/cursor_file.cpp
   commands/read/filtered_source.cpp commands/read/forwarder.cpp commands/read/match_rows.cpp commands/read/printer.cpp
-  commands/read/saved_position.cpp commands/read/searcher.cpp commands/read/shell_command.cpp commands/read/short_rows.cpp
+  commands/read/saved_position.cpp commands/read/searcher.cpp commands/read/short_rows.cpp
   commands/retrying_source.cpp)
 target_sources(commands PRIVATE commands/chosen_source.cpp commands/export/command.cpp)
 target_sources(anel PRIVATE

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
 #include <span>
 #include <utility>
@@ -43,7 +42,7 @@ std::optional<WallTime> parse_utc_text(std::string_view text) {
 
 }  // namespace
 
-Excerpt excerpt_of(Descriptor folder, std::vector<std::string> names) {
+Excerpt excerpt_of(Folder folder, std::vector<std::string> names) {
     std::erase_if(names, [](const std::string& name) { return !name.starts_with("output"); });
     std::ranges::sort(names, {}, [](const std::string& name) { return std::pair{rotated_number(name), name}; });
     Excerpt excerpt{std::move(folder), {}, {}};
@@ -58,8 +57,8 @@ Excerpt excerpt_of(Descriptor folder, std::vector<std::string> names) {
 
 Result<std::optional<Excerpt>> open_excerpt(const std::filesystem::path& folder) {
     auto folders = open_folder_to_read(folder);
-    if (!folders || is_named(folders->data.get(), ledger_folder).value_or(true)) return std::nullopt;
-    auto names = list_names(folders->data.get(), "the folder").value_or(std::vector<std::string>{});
+    if (!folders || folders->data.has(ledger_folder).value_or(true)) return std::nullopt;
+    auto names = folders->data.names().value_or(std::vector<std::string>{});
     // A data folder that has lost its ledger is not an excerpt, and neither is a mirror or an interrupted copy.
     const auto is_of_ledger = [](const std::string& name) {
         return name == output_name || name == ".unfinished" || name.starts_with(ledger_folder);
@@ -97,12 +96,11 @@ std::optional<RoundText> parse_excerpt_line(std::string_view line) {
 Result<ExcerptLines> ExcerptLines::open(const Excerpt& excerpt, const std::string& name) {
     ExcerptLines lines;
     lines.name_ = name;
-    lines.file_ = Descriptor{open_at(excerpt.folder.get(), name.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
-    if (!lines.file_.valid()) return io_failure("open " + name, errno);
-    if (!ANEL_TRY(status_of(lines.file_.get(), name)).is_regular)
+    lines.file_ = ANEL_TRY(excerpt.folder.open_file(name, O_RDONLY | O_NONBLOCK));
+    if (!ANEL_TRY(lines.file_.status()).is_regular())
         return failure(ErrorCode::io_failed, name + " is not a regular file");
     // Without the size of the text, the reader ignores the seek table, and sees exactly what zstdcat prints.
-    if (name.ends_with(".zst")) lines.archive_ = ANEL_TRY(ArchiveReader::open(lines.file_.get(), name, 0));
+    if (name.ends_with(".zst")) lines.archive_ = ANEL_TRY(ArchiveReader::open(lines.file_, 0));
     return lines;
 }
 
@@ -126,7 +124,7 @@ Result<bool> ExcerptLines::fill() {
     if (before > excerpt_line_bytes_max) return failure(ErrorCode::io_failed, name_ + " has a line of more than 1 GiB");
     text_.resize(before + archive_frame_bytes);
     const auto into = std::as_writable_bytes(std::span{text_}).subspan(before);
-    auto read = archive_ ? archive_->read(file_.get(), into, offset_) : read_at(file_.get(), into, offset_, name_);
+    auto read = archive_ ? archive_->read(file_, into, offset_) : file_.read(into, offset_);
     text_.resize(before + read.value_or(0));
     if (!read) return forward_error(read);
     offset_ += *read;

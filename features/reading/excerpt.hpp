@@ -11,21 +11,21 @@
 #include <string_view>
 #include <vector>
 
-#include "common/files/folder.hpp"
+#include "common/files/data_folder/folders.hpp"
 #include "common/reading/round_text.hpp"
 #include "ring/ledger/output/archive.hpp"
 
 namespace anel {
 
 struct Excerpt {
-    Descriptor folder;
+    Folder folder;
     std::vector<std::string> names;  ///< the rotated files and archives, oldest first
     /// All other files that look like output, including the archive of a file that also exists unpacked.
     std::vector<std::string> others;
 };
 
 /// Picks the output files among the `names` in a folder.
-[[nodiscard]] Excerpt excerpt_of(Descriptor folder, std::vector<std::string> names);
+[[nodiscard]] Excerpt excerpt_of(Folder folder, std::vector<std::string> names);
 
 /// Returns nullopt if the folder is not an excerpt, or cannot be listed. Fails with `bad_configuration` if its files use
 /// the `classic` format.
@@ -43,6 +43,7 @@ public:
     /// Returns the next line with its line feed, or an empty view at the end of the file. Skips the lines of spaces that
     /// recovery leaves. The view is valid until the next call. Fails with `io_failed`, also for a damaged archive.
     [[nodiscard]] Result<std::string_view> next();
+    [[nodiscard]] const File& file() const { return file_; }
     /// Returns the offset in the file's text at which the last line ended.
     [[nodiscard]] std::uint64_t position() const { return offset_ - (text_.size() - used_); }
 
@@ -51,7 +52,7 @@ private:
     [[nodiscard]] Result<bool> fill();
 
     std::string name_;
-    Descriptor file_;
+    File file_;
     std::optional<ArchiveReader> archive_;  ///< unset for a plain file
     std::uint64_t offset_ = 0;              ///< the number of bytes of text that were read
     std::string text_;

@@ -228,7 +228,7 @@ ReadResult<ReadBatch> FolderReader::explain(Sequence sequence, const std::option
         const auto* retained = &manifest().after(file.number);
         while (ANEL_TRY(output.is_removed(*retained))) retained = &manifest().after(retained->number);
         const auto others = retained->number > file.number + 1 ? " to " + rotated_name(retained->number - 1) : "";
-        const bool has_index = ANEL_TRY(is_named(rounds_->ledger().folders.data.get(), index_name(file.number)));
+        const bool has_index = ANEL_TRY(rounds_->ledger().folders.data.has(index_name(file.number)));
         auto gap = refuse(ReadFault::removed, retained->base_sequence.next(),
                           fmt::format("{}{} {} not there; {}", name, others, others.empty() ? "is" : "are",
                                       has_index ? "restore the missing files to read these messages"

@@ -8,7 +8,7 @@
 #include <atomic>
 
 #include "common/reading/source.hpp"
-#include "features/reading/durable_rounds.hpp"
+#include "ring/ledger/durable_rounds.hpp"
 
 namespace anel {
 

@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "anel/ids.hpp"
-#include "common/files/folder.hpp"
+#include "common/files/data_folder/folders.hpp"
 #include "ring/ledger/output/output_file.hpp"
 
 namespace anel {

@@ -4,17 +4,6 @@
 
 namespace anel {
 
-Result<Round> first_round_that(DurableRounds& rounds, Round from, Round to,
-                               const std::function<bool(const IndexEntry&)>& is_reached) {
-    for (Round end = to.next(); from < end;) {
-        const Round middle{from.value + (end.value - from.value) / 2};
-        const auto entry = ANEL_TRY(rounds.first_intact(middle, {end.value - 1}));
-        if (!entry || is_reached(*entry)) end = middle;
-        else from = entry->round.next();
-    }
-    return from;
-}
-
 Result<Sequence> sequence_before(DurableRounds& rounds, Round round) {
     const Round before{round.value - 1};
     const auto entry = before.value > 0 ? ANEL_TRY(rounds.first_intact(before, before)) : std::nullopt;

@@ -5,8 +5,8 @@
 
 #include <thread>
 
-#include "common/files/folder.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/data_folder/folders.hpp"
+#include "common/files/io/folder.hpp"
 
 namespace anel {
 
@@ -15,7 +15,7 @@ RoundWatch::RoundWatch(const std::filesystem::path& folder) : file_{folder / led
 void RoundWatch::rearm() {
     watch_.clear();
     // Add the watch again each time, because a restore or repair may have replaced the file.
-    is_armed_ = watch_.add(reachable(file_), IN_ACCESS);
+    is_armed_ = watch_file(watch_, file_, IN_ACCESS);
     armed_at_ = std::chrono::steady_clock::now();
 }
 

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <optional>
 
-#include "common/files/errors.hpp"
-#include "common/files/folder_lock.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/data_folder/folder_lock.hpp"
 #include "features/keys/key_files.hpp"
 #include "features/reading/reader_names.hpp"
 #include "features/repair/repair.hpp"
@@ -21,7 +21,7 @@ namespace {
 
 using enum FindingKind;
 
-struct Plan {
+struct AutoPlan {
     std::string accident;
     std::uint64_t cut_at = UINT64_MAX;     ///< the output is cut off here, and then rewritten from the journal
     std::uint64_t save_from = UINT64_MAX;  ///< the output from here on is saved first
@@ -51,7 +51,7 @@ Result<const char*> manual_repair_reason(const LedgerView& view, const RepairRep
         return "messages would be lost";
     if (ANEL_TRY(keys_are_needed(folders))) return "it has keys";
     for (const auto* name : {last_backup_file, last_upload_file}) {
-        if (ANEL_TRY(is_named(folders.anel.get(), name))) return "it has a recorded backup";
+        if (ANEL_TRY(folders.anel.has(name))) return "it has a recorded backup";
     }
     if (!ANEL_TRY(list_readers(folders)).empty()) return "it has named readers";
     return nullptr;
@@ -65,7 +65,7 @@ Hint manual_repair(const RepairReport& report, const std::filesystem::path& fold
 
 /// Decides what to do, without changing anything.
 /// @param otherwise  the objection to raise if there is no other, or null
-Result<std::optional<Plan>> plan_repair(const LedgerView& view, const char* otherwise) {
+Result<std::optional<AutoPlan>> plan_auto_repair(const LedgerView& view, const char* otherwise) {
     auto output = ANEL_TRY(OutputReader::open(view.folders));
     auto nothing = ANEL_TRY(OutputReader::open_without_newest(view.folders));
     const RepairReport found{ANEL_TRY(verify_ledger(view, output ? *output : nothing, VerifyScope::checksums))};
@@ -88,7 +88,7 @@ Result<std::optional<Plan>> plan_repair(const LedgerView& view, const char* othe
     const bool has_more_rounds = report.has(trailing) && !report.has(differs) &&
                                  ANEL_TRY(output->has_torn_round_at(report.output_bytes, view.file.identity().format));
     const bool is_other_file = found.has(output_missing, output_replaced);
-    Plan plan{
+    AutoPlan plan{
         .accident = accident,
         .adopts = found.has(ledger_copied) || (is_other_file && (has_more_rounds || nothing.newest().number > 1))};
     const bool will_be_blanked = report.has(trailing) && !report.is_restored();
@@ -101,7 +101,7 @@ Result<std::optional<Plan>> plan_repair(const LedgerView& view, const char* othe
 }
 
 /// Leaves an output.txt that only lacks text. Returns the path of the copy of what was cut off, if there is one.
-Result<std::optional<std::filesystem::path>> cut_output(const LedgerView& view, const Plan& plan) {
+Result<std::optional<std::filesystem::path>> cut_output(const LedgerView& view, const AutoPlan& plan) {
     ANEL_TRY(OutputWriter::create(view.folders));
     auto output = ANEL_TRY(OutputWriter::reopen(view.folders));
     const auto size = ANEL_TRY(output.size());
@@ -126,13 +126,13 @@ Result<bool> needs_auto_repair(const std::filesystem::path& folder) {
     if (!file) return false;
     ANEL_TRY(check_inner_folders(folders));
     const auto boot = ANEL_TRY(this_boot());
-    return ANEL_TRY(plan_repair({folders, *file, boot}, nullptr)).has_value();
+    return ANEL_TRY(plan_auto_repair({folders, *file, boot}, nullptr)).has_value();
 }
 
 Result<std::string> auto_repair(const std::filesystem::path& folder) {
     // Lock the folder only if there is work, because the lock keeps nodes from starting.
     if (!ANEL_TRY(needs_auto_repair(folder))) return "";
-    std::optional<Plan> plan;
+    std::optional<AutoPlan> plan;
     std::optional<std::filesystem::path> copy;
     {
         auto folders = ANEL_TRY(open_data_folder(folder, std::nullopt));
@@ -140,10 +140,10 @@ Result<std::string> auto_repair(const std::filesystem::path& folder) {
         const auto file = ANEL_TRY(LedgerFile::open(folders, true));
         if (!file) return "";
         const bool has_exclusive_locks =
-            take_exclusive_folder_lock(folders.data.get(), folders) && take_exclusive_folder_lock(file->fd(), folders);
+            take_exclusive_folder_lock(folders.data, folders) && take_exclusive_folder_lock(file->handle(), folders);
         const auto boot = ANEL_TRY(this_boot());
         const LedgerView view{folders, *file, boot};
-        plan = ANEL_TRY(plan_repair(view, has_exclusive_locks ? nullptr : "other nodes are using it"));
+        plan = ANEL_TRY(plan_auto_repair(view, has_exclusive_locks ? nullptr : "other nodes are using it"));
         if (!plan) return "";
         copy = ANEL_TRY(cut_output(view, *plan));
     }

@@ -7,7 +7,7 @@
 // the file under a hidden name, which prevents deleting its folder.
 #pragma once
 
-#include "common/files/folder.hpp"
+#include "common/files/data_folder/folders.hpp"
 
 namespace anel {
 
@@ -32,12 +32,15 @@ inline constexpr const char* moving_output = ".output.update";
 /// Fails with `disk_full`, `io_failed` or `sync_failed`, or like open_to_read() if a ledger is unusable.
 [[nodiscard]] Result<void> settle_update(const std::filesystem::path& backup);
 
-/// Like settle_update(), for a backup that is about to become a data folder. This variant takes the lock itself and
-/// saves any truncated text (discarded_text.hpp). It also recreates any folders that the backup has lost.
+/// Whether the folder is a backup that has an interrupted update, or has lost an empty folder.
+/// Fails with `io_failed`.
+[[nodiscard]] Result<bool> is_unsettled_backup(const Folders& folders);
+/// Like settle_update(), for a backup that is about to become a data folder. It saves any truncated text
+/// (discarded_text.hpp), and recreates any folders that the backup has lost.
+/// Fails like settle_update().
+[[nodiscard]] Result<void> settle_locked_backup(Folders folders);
+/// Locks the folder and calls settle_locked_backup(), if that is needed.
 /// Fails like settle_update(), or with `folder_unusable` if the backup is in use.
 [[nodiscard]] Result<void> settle_restored_backup(const std::filesystem::path& backup);
-
-/// Whether this link() error means that hard links are unsupported, as on FAT and some network shares.
-[[nodiscard]] bool has_no_links(int error);
 
 }  // namespace anel

@@ -9,8 +9,8 @@
 #include <set>
 #include <sstream>
 
-#include "common/files/durable_file.hpp"
-#include "common/files/errors.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/io/durable_file.hpp"
 #include "common/hash/crc32c.hpp"
 #include "common/protocol/certificate.hpp"
 #include "common/reading/source.hpp"
@@ -26,13 +26,11 @@ constexpr std::string_view non_replica_line = "one folder\n";
 std::string path_of(const ReaderName& reader) { return fmt::format("{}{}", readers_prefix, reader.name); }
 
 /// Returns nullopt if the file does not exist.
-Result<std::optional<std::string>> text_of_file(int folder, const std::string& name) {
+Result<std::optional<std::string>> text_of_file(const Folder& folder, const std::string& name) {
     constexpr std::uint64_t bytes_max = 256 * 1024 * 1024;
-    const auto file = ANEL_TRY(open_existing(folder, name, O_RDONLY | O_NONBLOCK));
+    const auto file = ANEL_TRY(folder.open_file(name, O_RDONLY | O_NONBLOCK));
     if (!file.valid()) return std::nullopt;
-    Bytes bytes(std::min(ANEL_TRY(status_of(file.get(), name)).bytes, bytes_max));
-    bytes.resize(ANEL_TRY(read_at(file.get(), bytes, 0, name)));
-    return std::string{as_text(bytes)};
+    return ANEL_TRY(file.read_start(bytes_max));
 }
 
 std::string with_checksum(std::string_view text) { return fmt::format("{}crc {}\n", text, crc32c(as_bytes(text))); }
@@ -79,7 +77,7 @@ std::set<std::string> mismatches(const BackupContents& contents, const BackupCon
 
 Result<void> leave_out_keys_and_settings(const BackupContents& contents, std::set<std::string> names,
                                          const Folders& copy) {
-    const int anel = copy.anel.get();
+    const auto& anel = copy.anel;
     if (names.erase(clients_folder) > 0) ANEL_TRY(make_folder(copy, anel, clients_folder));
     // Keep a key pair that is merely unlisted. It lets no client in, and the ring may be open without it.
     for (const auto* name : {server_secret, server_public}) {
@@ -87,10 +85,10 @@ Result<void> leave_out_keys_and_settings(const BackupContents& contents, std::se
     }
     for (const auto& name : names) {
         if (name.starts_with(readers_prefix)) continue;
-        ANEL_TRY(remove_file(anel, name, ledger_folder));
+        ANEL_TRY(anel.remove(name));
     }
     // Either half of the ring's key pair keeps the ring closed. If the secret half is missing, nodes ask for a copy.
-    if (names.contains(server_secret) && !ANEL_TRY(is_named(anel, server_public))) {
+    if (names.contains(server_secret) && !ANEL_TRY(anel.has(server_public))) {
         const auto fresh = ANEL_TRY(new_key_pair());
         ANEL_TRY(write_key_file(anel, server_secret, text_of(Certificate{fresh.public_key, fresh.secret, {}})));
     }
@@ -125,17 +123,17 @@ Result<BackupContents::Files> list_side_files(const Folders& backup) {
         if (!reader.is_hold()) names.push_back(path_of(reader));
     }
     BackupContents::Files listed;
-    if (ANEL_TRY(is_named(backup.anel.get(), clients_folder)))
+    if (ANEL_TRY(backup.anel.has(clients_folder)))
         listed[clients_folder] = {};  // even an empty clients folder makes the ring require keys
     for (const auto& name : names) {
-        if (const auto text = ANEL_TRY(text_of_file(backup.anel.get(), name)))
+        if (const auto text = ANEL_TRY(text_of_file(backup.anel, name)))
             listed[name] = {text->size(), crc32c(as_bytes(*text))};
     }
     return listed;
 }
 
 Result<std::optional<BackupContents>> read_contents(const Folders& backup) {
-    const auto text = ANEL_TRY(text_of_file(backup.anel.get(), name_of(Marker::backup)));
+    const auto text = ANEL_TRY(text_of_file(backup.anel, name_of(Marker::backup)));
     if (!text) return std::nullopt;
     BackupContents contents;
     contents.is_of_replica = !text->starts_with(non_replica_line);
@@ -146,16 +144,14 @@ Result<std::optional<BackupContents>> read_contents(const Folders& backup) {
     return contents;
 }
 
-Result<void> write_contents(const Folders& backup, int text, BackupContents contents) {
-    const auto names = ANEL_TRY(list_names(text, "the backup"));
+Result<void> write_contents(const Folders& backup, const Folder& text, BackupContents contents) {
+    const auto names = ANEL_TRY(text.names());
     for (const auto& name : names) {
         if (!rotated_number(name)) continue;
-        const auto status = status_at(text, name.c_str());
-        if (!status) return io_failure("stat " + name, errno);
-        contents.text[name] = {status->bytes};
+        contents.text[name] = {ANEL_TRY(text.look_up(name)).value_or(FileStatus{}).bytes};
     }
     contents.side_files = ANEL_TRY(list_side_files(backup));
-    const auto manifest = ANEL_TRY(read_manifest(backup.anel.get()));
+    const auto manifest = ANEL_TRY(read_manifest(backup.anel));
     const auto oldest = std::find_if(manifest.begin(), manifest.end() - 1,
                                      [&](const OutputFile& file) { return contents.has_file(file.number); });
     auto list = fmt::format("{}sequences {} {}\nend {} {}\n", contents.is_of_replica ? "replica\n" : non_replica_line,
@@ -174,15 +170,14 @@ Result<void> write_contents(const Folders& backup, int text, BackupContents cont
 }
 
 Result<void> migrate_contents(const Folders& backup) {
-    const auto text = ANEL_TRY(text_of_file(backup.anel.get(), name_of(Marker::backup))).value_or("");
+    const auto text = ANEL_TRY(text_of_file(backup.anel, name_of(Marker::backup))).value_or("");
     auto list = text.substr(0, text.rfind("crc "));
     if (text != non_replica_line && (with_checksum(list) != text || list.find("\nreader") != list.npos)) return {};
     auto files = ANEL_TRY(list_side_files(backup));
     const auto readers = ANEL_TRY(list_readers(backup));
     for (const auto& reader : readers) list += line_of(reader, files[path_of(reader)]);
-    auto marker = ANEL_TRY(NewFile::create(backup.anel.get(), {.kind = "marker", .what = ".anel/backup"}));
-    ANEL_TRY(marker.append({as_bytes(with_checksum(list))}));
-    return marker.replace(name_of(Marker::backup));
+    ANEL_TRY(replace_file(backup.anel, name_of(Marker::backup), with_checksum(list), "marker"));
+    return {};
 }
 
 Result<void> distrust_unverified(const Folders& backup, const Folders& copy, Sequence end) {
@@ -254,7 +249,7 @@ Result<void> check_restorable(const VerifyReport& report) {
         // Allow faults that the restore can repair without losing data. Output that differs from the journal is allowed
         // only without a list of contents. A listed backup has its complete output, so a difference means damage.
         const bool is_repairable = finding.kind == index_differs || finding.kind == word_index ||
-                                   (finding.kind == differs && !report.has_contents);
+                                   finding.kind == output_missing || (finding.kind == differs && !report.has_contents);
         if (finding.is_fault && !is_repairable) faults.push_back(finding.text);
     }
     if (faults.empty()) return {};

@@ -54,7 +54,7 @@ inline constexpr std::string_view readers_prefix = "readers/";
 /// Durably marks a ledger as a complete backup. The marker stores `contents`, plus entries for the side files in
 /// `backup` and for the rotated files in the directory `text`.
 /// Also fails with `disk_full` or `sync_failed`, or with `ledger_damaged` if the manifest is damaged.
-[[nodiscard]] Result<void> write_contents(const Folders& backup, int text, BackupContents contents);
+[[nodiscard]] Result<void> write_contents(const Folders& backup, const Folder& text, BackupContents contents);
 
 /// Rewrites the marker of a backup of format 8. Version 1.1 wrote no list, and 1.2 did not list the named readers. Does
 /// nothing if the folder is not a backup, or if the list is damaged.

@@ -11,10 +11,9 @@
 //     ledger, journal/, checkpoint/   from the snapshot        recreated      recreated
 //     all others                      -                        -              -
 //
-// backup/ledger_snapshot.cpp and new_ledger.cpp write the ledger, the journal and the checkpoint themselves.
+// LedgerSnapshot and new_ledger.cpp write the ledger, the journal and the checkpoint themselves.
 #pragma once
 
-#include "ring/ledger/journal/untrimmed_journal.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
 
 namespace anel {
@@ -26,33 +25,17 @@ namespace anel {
 /// Whether `name` is output.txt, a rotated file or an archive.
 [[nodiscard]] inline bool is_text_name(const std::string& name) { return name == output_name || rotated_number(name); }
 
-/// Returns the permission bits of a file or folder, or 0 if it does not exist.
-[[nodiscard]] mode_t permissions_of(int folder, const std::string& name);
-
-/// Builds the first page of a segment or ledger file from (counter index, value) pairs.
-[[nodiscard]] Bytes counter_page(std::initializer_list<std::pair<std::size_t, std::uint64_t>> counters);
-/// Builds the first page for a copy of `segment` that contains `slots` records.
-[[nodiscard]] Bytes counter_page_for(const Segment& segment, std::uint64_t slots);
-
 enum class CopyPurpose {
     backup,
     adoption,   ///< the copy gets a new id
     take_over,  ///< a replica node starts on a copied folder and keeps the ledger id
 };
 
-/// Copies the manifest and the index. Call this before copying the text. Retention deletes an output file before its
-/// index, so this order guarantees that every copied file has an index.
-/// Fails like write_manifest() or copy_index().
-/// @param newest_index  the result of hold_index() for the manifest's last file
-[[nodiscard]] Result<void> copy_text_metadata(const LedgerView& from, const Folders& to, const Manifest& manifest,
-                                              const Descriptor& newest_index);
-
 /// Copies settings, keys, named readers and markers. Call this after copying the text, so that no cursor points into a
 /// file that the copy lacks.
 /// Fails with `disk_full`, `io_failed` or `sync_failed`, or like make_folder(). An adoption also fails like
 /// distrust_unverified().
 /// @param end  the last message in the copy
-[[nodiscard]] Result<void> copy_side_files(const LedgerView& from, const Folders& to, CopyPurpose purpose,
-                                           Sequence end);
+[[nodiscard]] Result<void> copy_side_files(const Folders& from, const Folders& to, CopyPurpose purpose, Sequence end);
 
 }  // namespace anel

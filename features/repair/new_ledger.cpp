@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
-#include "common/files/durable_file.hpp"
-#include "common/files/errors.hpp"
-#include "common/files/privilege.hpp"
-#include "common/files/remove_tree.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/data_folder/remove_tree.hpp"
+#include "common/files/io/durable_file.hpp"
+#include "common/files/users/privilege.hpp"
 #include "features/repair/ledger_files.hpp"
 #include "features/repair/surviving_keys.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
@@ -72,14 +72,14 @@ Result<std::vector<TextSum>> accept_output(const LedgerView& old, const Folders&
     newest.identity = output.identity();
     manifest.pop_back();
     manifest.push_back(newest);
+    ANEL_TRY(write_manifest(fresh.anel, manifest));
     if (end.rebuild) {
-        ANEL_TRY(write_manifest(fresh.anel.get(), manifest));
         // The ledger knows nothing about the deleted files, so it must ignore them if they are put back.
         if (const auto oldest = ANEL_TRY(output.oldest()); oldest.number > 1)
             ANEL_TRY(drop_index(fresh, manifest.file(oldest.number - 1), oldest));
     } else {
         const auto index = ANEL_TRY(hold_index(old.folders, output.newest()));
-        ANEL_TRY(copy_text_metadata(old, fresh, manifest, index));
+        ANEL_TRY(copy_index(old.folders, fresh, manifest, index));
     }
     ANEL_TRY(end.index.write(fresh));
     std::vector<TextSum> gaps;
@@ -126,8 +126,8 @@ Result<CheckpointMark> make_journal(const LedgerView& old, const Folders& fresh,
                          .tail_hash = tail,
                          .rising_from = end.entry.rising_from},
                         std::move(gaps)};
-    auto segment = ANEL_TRY(NewFile::create(fresh.journal.get(), {.kind = "repair", .what = "a segment"}));
-    write_in_place(segment.fd());
+    auto segment = ANEL_TRY(NewFile::create(fresh.journal, {.kind = "repair"}));
+    segment.write_in_place();
     ANEL_TRY(segment.append({Segment::first_pages(header)}));
     ANEL_TRY(segment.publish(std::to_string(header.number)));
     return mark;
@@ -136,15 +136,13 @@ Result<CheckpointMark> make_journal(const LedgerView& old, const Folders& fresh,
 Result<std::string> free_name(const Folders& folders) {
     for (int number = 1;; ++number) {
         std::string name = fmt::format("{}{}", old_ledger_prefix, number);
-        if (!ANEL_TRY(is_named(folders.data.get(), name))) return name;
+        if (!ANEL_TRY(folders.data.has(name))) return name;
     }
 }
 
 Result<void> rename_folder(const Folders& folders, const std::string& from, const std::string& to) {
-    if (sys::rename(folders.data.get(), from.c_str(), to.c_str()) != 0) {
-        return io_failure(fmt::format("rename {} to {}", from, to), errno);
-    }
-    return fsync_folder(folders.data.get(), "the data folder");
+    ANEL_TRY(folders.data.rename(from, to));
+    return folders.data.sync();
 }
 
 }  // namespace
@@ -154,7 +152,7 @@ Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& ou
     const auto size = ANEL_TRY(output.size());
     auto fresh = ANEL_TRY(open_folder_to_read(old.folders.path));
     ANEL_TRY(void_unfinished_ledger(old.folders));
-    if (!remove_tree(old.folders.path, unfinished_ledger)) {  // left by an interrupted repair
+    if (!remove_tree(old.folders.data, unfinished_ledger)) {  // left by an interrupted repair
         const auto kept = ANEL_TRY(free_name(old.folders));
         ANEL_TRY(rename_folder(old.folders, unfinished_ledger, kept));
     }
@@ -162,7 +160,7 @@ Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& ou
     ANEL_TRY(make_inner_folders(fresh, unfinished_ledger));
     LedgerIdentity identity = old.file.identity();
     const auto purpose = id == identity.id ? CopyPurpose::take_over : CopyPurpose::adoption;
-    ANEL_TRY(copy_side_files(old, fresh, purpose, end.at.sequence));
+    ANEL_TRY(copy_side_files(old.folders, fresh, purpose, end.at.sequence));
     if (end.rebuild) {
         ANEL_TRY(end.rebuild(fresh));
     } else if (id != identity.id) {
@@ -185,19 +183,21 @@ Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& ou
     }
     ANEL_TRY(LedgerFile::create(fresh, identity));
     // The program that copied the folder may not have synced it, but the new ledger assumes that everything is durable.
-    if (sys::sync_all(old.folders.data.get()) != 0) return sync_failure("the data folder", errno);
+    ANEL_TRY(old.folders.data.sync_file_system());
     ANEL_TRY(rename_folder(old.folders, ledger_folder, aside));
     ANEL_TRY(rename_folder(old.folders, unfinished_ledger, ledger_folder));
     // Without this file, retention merely keeps the old journal.
-    static_cast<void>(
-        open_or_make(old.folders.anel.get(), fmt::format("{}{}", last_file_prefix, output.newest().number)));
+    static_cast<void>(old.folders.anel.open_or_create(fmt::format("{}{}", last_file_prefix, output.newest().number)));
     return aside;
 }
 
+Result<bool> has_unfinished_replacement(const Folders& folders) {
+    return !ANEL_TRY(folders.data.has(ledger_folder)) &&
+           ANEL_TRY(folders.data.has(fmt::format("{}/ledger", unfinished_ledger)));
+}
+
 Result<void> finish_replacement(const Folders& folders) {
-    const bool has_ledger_folder = ANEL_TRY(is_named(folders.data.get(), ledger_folder));
-    const bool complete = ANEL_TRY(is_named(folders.data.get(), fmt::format("{}/ledger", unfinished_ledger)));
-    return has_ledger_folder || !complete ? Result<void>{} : rename_folder(folders, unfinished_ledger, ledger_folder);
+    return rename_folder(folders, unfinished_ledger, ledger_folder);
 }
 
 }  // namespace anel

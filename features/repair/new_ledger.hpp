@@ -6,7 +6,7 @@
 
 #include <functional>
 
-#include "ring/ledger/journal/round_index.hpp"
+#include "ring/ledger/index/round_index.hpp"
 #include "ring/ledger/journal/untrimmed_journal.hpp"
 #include "ring/ledger/output/output_reader.hpp"
 
@@ -43,7 +43,10 @@ using HealNewLedger = std::function<Result<std::vector<StoredKey>>(const LedgerV
 [[nodiscard]] Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& output,
                                                  const LedgerEnd& end, LedgerId id, const HealNewLedger& heal);
 
-/// Completes a replacement that was interrupted between moving the old ledger aside and renaming the new one.
+/// Whether a replacement was interrupted between moving the old ledger aside and renaming the new one.
+/// Fails with `io_failed`.
+[[nodiscard]] Result<bool> has_unfinished_replacement(const Folders& folders);
+/// Completes such a replacement.
 /// Fails with `disk_full`, `io_failed` or `sync_failed`.
 [[nodiscard]] Result<void> finish_replacement(const Folders& folders);
 

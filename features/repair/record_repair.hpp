@@ -4,8 +4,8 @@
 
 #include <functional>
 
-#include "ring/ledger/journal/untrimmed_journal.hpp"
 #include "ring/ledger/output/output_reader.hpp"
+#include "ring/ledger/snapshot.hpp"
 
 namespace anel {
 
@@ -13,13 +13,22 @@ namespace anel {
 /// @param damaged  what is left of the record; empty if its header is damaged
 using RecordSource = std::function<Result<Bytes>(const Position& before, BytesView damaged)>;
 
-/// Replaces durable records that cannot be read, and stops at the first for which `source` has no valid replacement. A
-/// replacement is not valid if it contradicts the old header or the output. Any other damage is left for the verifier to
-/// report.
-/// Fails with an error of `source`, or like Segment::read_after(), OutputReader::read() or write_durably().
-/// @return the rounds whose records were replaced
-[[nodiscard]] Result<std::vector<Round>> repair_records(const LedgerView& view, const OutputReader& output,
-                                                        const RecordSource& source);
+/// A record that is ready to be written over a damaged one.
+struct RecordPatch {
+    Round round;
+    SegmentNumber segment;
+    std::uint64_t offset = 0;
+    Bytes bytes;
+};
+
+/// Finds replacements for the durable records that cannot be read, and stops at the first for which `source` has no
+/// valid one. A replacement is not valid if it contradicts the old header or the output. Any other damage is left for
+/// the verifier to report. Changes nothing.
+/// Fails with an error of `source`, or with `io_failed`.
+[[nodiscard]] Result<std::vector<RecordPatch>> plan_record_repair(const LedgerView& view, OutputReader& output,
+                                                                  const RecordSource& source);
+/// Returns the rounds whose records were replaced. Fails with `disk_full`, `io_failed` or `sync_failed`.
+[[nodiscard]] Result<std::vector<Round>> repair_records(const Folders& folders, std::span<const RecordPatch> patches);
 
 /// A source for records of which only the text is damaged. It takes the text from `output`, which must outlive it.
 [[nodiscard]] RecordSource text_from(const OutputReader& output);

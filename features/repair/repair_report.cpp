@@ -1,6 +1,6 @@
 #include <fmt/format.h>
 
-#include "common/files/errors.hpp"
+#include "common/files/data_folder/errors.hpp"
 #include "common/reading/source.hpp"
 #include "common/text/plural.hpp"
 #include "features/repair/repair.hpp"
@@ -13,7 +13,7 @@ namespace {
 /// Describes a finding and how the repair handles it.
 std::string line_of(const VerifyFinding& finding, const RepairReport& report, const RepairOptions& options) {
     const bool adopts = options.mode == RepairMode::adopt;
-    const bool wrote = !options.dry_run && (adopts || report.may_rewrite());
+    const bool wrote = report.is_applied && (adopts || report.may_rewrite());
     const auto* from_journal = wrote ? "rewritten from the journal" : "recoverable from the journal";
     const auto of_bytes = [&](std::string_view what) {
         const auto [begin, end] = finding.bytes;
@@ -34,7 +34,7 @@ std::string line_of(const VerifyFinding& finding, const RepairReport& report, co
                                    : "can no longer be checked");
         case lost:
             if (!adopts) return of_bytes("lost, and too old to repair from the journal");
-            return of_bytes(options.dry_run ? "lost, would be replaced with blanks" : "lost, replaced with blanks");
+            return of_bytes(report.is_applied ? "lost, replaced with blanks" : "lost, would be replaced with blanks");
         case appended:
             if (adopts || !report.has_all_text()) return of_bytes("after the last round, kept");
             return of_bytes(wrote ? "after the last round, removed" : "after the last round, can be saved and removed");
@@ -61,7 +61,25 @@ std::string line_of(const VerifyFinding& finding, const RepairReport& report, co
     return finding.line();
 }
 
+/// Returns null if the report says enough about the step.
+const char* planned_step(Preparation preparation) {
+    switch (preparation) {
+        case Preparation::migrate: return "would be migrated from format 8, in place";
+        case Preparation::settle_backup:
+            return "an interrupted update or copy of this backup would be completed or undone";
+        case Preparation::finish_replacement: return "an interrupted adoption would be completed";
+        case Preparation::finish_rotation: return "an interrupted rotation would be completed";
+        case Preparation::restore_last_block:
+            return "a block of the output that a failed write destroyed would be restored";
+        case Preparation::repair_records: return "the journal would be repaired";
+        case Preparation::create_missing_files: break;
+    }
+    return nullptr;
+}
+
 std::string outcome_line(const RepairReport& report, const RepairOptions& options) {
+    if (const auto* step = report.preparation ? planned_step(*report.preparation) : nullptr)
+        return fmt::format("{}, and then {}checked", step, report.is_migrated ? "" : "the folder would be ");
     if (!report.adopted && (report.needs_adoption() || report.needs_operator())) {
         const auto heal = !options.source.empty() ? "" : fmt::format("run {}, or ", heal_command(options.folder));
         if (report.is_bound_to_log) {
@@ -86,25 +104,25 @@ std::string outcome_line(const RepairReport& report, const RepairOptions& option
     if (report.rebuilt && report.rebuilt->first.value != 0) {
         const bool is_refused = report.rebuilt->needs_consent && !options.accept_loss;
         return fmt::format("{}rebuilt{}: a new ledger with output format {} has {}, in {}",
-                           options.dry_run ? "would be " : "", is_refused ? " with --accept-loss" : "",
+                           report.is_applied ? "" : "would be ", is_refused ? " with --accept-loss" : "",
                            name_of(*report.first_ledger), plural(report.messages, "message"),
                            sequences_text(report.rebuilt->first, report.last_sequence));
     }
     if (report.first_ledger) {
         return fmt::format("{}adopted: a new ledger with output format {} begins after that text",
-                           options.dry_run ? "would be " : "", name_of(*report.first_ledger));
+                           report.is_applied ? "" : "would be ", name_of(*report.first_ledger));
     }
     if (report.adopted) {
         const std::string after =
             fmt::format("after round {}, sequence {}", report.last_round.value, report.last_sequence.value);
-        if (options.dry_run) return fmt::format("would be adopted: a new ledger would continue {}", after);
+        if (!report.is_applied) return fmt::format("would be adopted: a new ledger would continue {}", after);
         return fmt::format("adopted: a new ledger continues {}; the old one is in {}, which you can delete", after,
                            (options.folder / *report.old_ledger).string());
     }
-    if (report.is_migrated && options.dry_run) return "would be migrated from format 8, in place, and then checked";
+
     if (report.is_migrated) return fmt::format("the ledger continues after sequence {}", report.last_sequence.value);
     if (!report.needs_rewrite() && report.repaired_records.empty()) return "nothing to do";
-    return options.dry_run ? "can be repaired" : "repaired";
+    return report.is_applied ? "repaired" : "can be repaired";
 }
 
 /// Says what a rebuild cannot bring back.
@@ -131,14 +149,23 @@ void describe_rebuild(const RepairReport& report, const RepairOptions& options, 
 
 }  // namespace
 
+std::string_view name_of(Preparation preparation) {
+    constexpr std::array names{
+        "migrate",        "settle_backup",       "finish_replacement", "finish_rotation", "restore_last_block",
+        "repair_records", "create_missing_files"};
+    static_assert(names.size() == static_cast<std::size_t>(Preparation::create_missing_files) + 1);
+    return names[static_cast<std::size_t>(preparation)];
+}
+
 std::vector<std::string> describe(const RepairReport& report, const RepairOptions& options) {
     std::vector<std::string> lines;
-    if (report.is_migrated && !options.dry_run)
+    if (report.is_migrated && report.is_applied)
         lines.emplace_back("migrated from format 8; start a new backup, and keep the old one");
     for (const auto round : report.repaired_records)
-        lines.push_back(fmt::format("the damaged journal record of round {} was rebuilt from the output", round.value));
+        lines.push_back(fmt::format("the damaged journal record of round {} {} rebuilt from the output", round.value,
+                                    report.is_applied ? "was" : "would be"));
     for (const auto& finding : report.findings) lines.push_back(line_of(finding, report, options));
-    if (report.adopted && !options.dry_run && !report.first_ledger) {
+    if (report.adopted && report.is_applied && !report.first_ledger) {
         if (report.is_loss_healed) {
             lines.emplace_back("the backup has since healed the lost text, so every message can be read");
         } else if (report.gives_up_text()) {
@@ -160,8 +187,8 @@ std::vector<std::string> describe(const RepairReport& report, const RepairOption
     if (report.is_format_unknown) {
         lines.push_back(
             fmt::format("cannot tell the output format from the text, so the new ledger {} the default, {}{}",
-                        options.dry_run ? "would use" : "uses", name_of(default_format),
-                        options.dry_run ? "; set ANEL_FORMAT to choose" : ""));
+                        report.is_applied ? "uses" : "would use", name_of(default_format),
+                        report.is_applied ? "" : "; set ANEL_FORMAT to choose"));
     }
     lines.push_back(outcome_line(report, options));
     return lines;

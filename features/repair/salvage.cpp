@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/files/durable_file.hpp"
+#include "common/files/io/durable_file.hpp"
 #include "features/repair/backup_contents.hpp"
 #include "features/repair/surviving_manifest.hpp"
 #include "features/repair/verify/verify_output.hpp"

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "common/files/file_header.hpp"
+#include "common/files/data_folder/file_header.hpp"
 #include "common/reading/cursor.hpp"
 
 namespace anel {
@@ -25,14 +25,14 @@ Result<std::optional<File>> if_intact(Result<std::optional<File>> file) {
 Result<std::vector<SegmentFile>> read_segments(const Folders& folders, SurvivingJournal& journal) {
     std::vector<SegmentFile> segments;
     if (!folders.journal.valid()) return segments;
-    const auto numbers = ANEL_TRY(list_numbers(folders.journal.get(), ".anel/journal"));
+    const auto numbers = ANEL_TRY(folders.journal.numbers());
     for (const auto number : numbers) {
         const auto what = fmt::format(".anel/journal/{}", number);
-        const auto file = ANEL_TRY(open_existing(folders.journal.get(), std::to_string(number), O_RDONLY));
+        const auto file = ANEL_TRY(folders.journal.open_file(std::to_string(number)));
         if (!file.valid()) continue;  // a running ring has trimmed it
-        auto& bytes = journal.segments.emplace_back(ANEL_TRY(status_of(file.get(), what)).bytes);
-        ANEL_TRY(read_at(file.get(), bytes, 0, what));
-        const auto header = ANEL_TRY(read_header<SegmentHeader>(file.get(), MappedPage::bytes, what));
+        auto& bytes = journal.segments.emplace_back(ANEL_TRY(file.status()).bytes);
+        ANEL_TRY(file.read(bytes, 0));
+        const auto header = ANEL_TRY(read_header<SegmentHeader>(file, MappedPage::bytes));
         const bool is_intact = header.crc == crc_of_header(header);
         if (!is_intact || header.number == number)
             segments.push_back({is_intact ? std::optional{header} : std::nullopt, bytes});

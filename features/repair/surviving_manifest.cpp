@@ -13,11 +13,11 @@ namespace {
 
 /// Returns the length of a rotated file's text, or 0 if the file was deleted.
 Result<std::uint64_t> rotated_bytes(const Folders& folders, std::uint64_t number) {
-    if (const auto plain = status_at(folders.data.get(), rotated_name(number).c_str())) return plain->bytes;
-    const auto archive = ANEL_TRY(open_existing(folders.data.get(), archive_name(number), O_RDONLY));
+    if (const auto plain = folders.data.find(rotated_name(number))) return plain->bytes;
+    const auto archive = ANEL_TRY(folders.data.open_file(archive_name(number)));
     if (!archive.valid()) return 0;
-    auto reader = ANEL_TRY(ArchiveReader::open(archive.get(), archive_name(number), INT64_MAX));
-    return ANEL_TRY(reader.end(archive.get())).text_bytes;
+    auto reader = ANEL_TRY(ArchiveReader::open(archive, INT64_MAX));
+    return ANEL_TRY(reader.end(archive)).text_bytes;
 }
 
 /// Returns the first intact entry of a file's index from this round on.
@@ -38,11 +38,11 @@ Result<std::optional<IndexEntry>> last_entry_in(const Folders& folders, const Ou
 Result<bool> find_base_round(const Folders& folders, OutputFile& file) {
     constexpr std::uint64_t tries_max = 1U << 22U;
     const auto name = index_name(file.number);
-    const auto index = ANEL_TRY(open_existing(folders.data.get(), name, O_RDONLY));
+    const auto index = ANEL_TRY(folders.data.open_file(name));
     if (!index.valid()) return false;
     if (ANEL_TRY(index_entry_in(folders, file, {}))) return true;
     IndexEntry first;
-    ANEL_TRY(read_at(index.get(), std::as_writable_bytes(std::span{&first, 1}), 0, name));
+    ANEL_TRY(index.read(std::as_writable_bytes(std::span{&first, 1}), 0));
     for (std::uint64_t tried = 0; first.first.value != 0 && tried < std::min(tries_max, file.base_round); ++tried) {
         first.round = {file.base_round - tried};
         if (first.crc != crc_of_entry(first)) continue;
@@ -96,17 +96,16 @@ Result<OutputFile> file_after(const Folders& folders, const OutputFile& previous
 }  // namespace
 
 std::uint64_t count_index_entries(const Folders& folders, std::uint64_t file) {
-    return status_at(folders.data.get(), index_name(file).c_str()).value_or(FileStatus{}).bytes /
-           offsetof(IndexEntry, round);
+    return folders.data.size_of(index_name(file)) / offsetof(IndexEntry, round);
 }
 
 Result<Manifest> reconstruct_manifest(const Folders& folders, const SurvivingJournal& journal) {
     std::map<std::uint64_t, OutputFile> known{{1, OutputFile{}}};
-    const auto entries = ANEL_TRY(intact_manifest_entries(folders.anel.get()));
+    const auto entries = ANEL_TRY(intact_manifest_entries(folders.anel));
     for (const auto& file : entries) known[file.number] = file;
     for (const auto& header : journal.headers) known[header.output.number] = header.output;
     std::set<std::uint64_t> rotated;
-    const auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
+    const auto names = ANEL_TRY(folders.data.names());
     for (const auto& name : names) {
         if (const auto number = rotated_number(name).value_or(0); number > 0) rotated.insert(number);
     }
@@ -114,8 +113,7 @@ Result<Manifest> reconstruct_manifest(const Folders& folders, const SurvivingJou
     const OutputFile last_known = known.rbegin()->second;
     std::uint64_t newest = std::max(last_known.number, rotated.empty() ? 1 : *rotated.rbegin() + 1);
     // If a rotation was interrupted, output.txt is still the previous file.
-    if (newest > 1 && newest == last_known.number && ANEL_TRY(is_named(folders.data.get(), waiting_name(last_known))))
-        --newest;
+    if (newest > 1 && newest == last_known.number && ANEL_TRY(folders.data.has(waiting_name(last_known)))) --newest;
     for (auto number = last_known.number + 1; number <= newest; ++number) {
         known[number] = ANEL_TRY(file_after(folders, known[number - 1]));
     }

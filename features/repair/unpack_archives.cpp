@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "common/files/durable_file.hpp"
+#include "common/files/io/durable_file.hpp"
 #include "features/search/word_index.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 
@@ -29,7 +29,7 @@ Result<bool> for_each_frame(const OutputReader& output, const ByteRange& text, c
 
 Result<void> unpack_archives(const Folders& folders, OutputReader& output, RepairReport& report) {
     using enum FindingKind;
-    const int data = folders.data.get();
+    const auto& data = folders.data;
     for (const auto& file : output.manifest()) {
         const ByteRange text{file.base, output.end_of(file.number)};
         const auto has = [&](FindingKind kind) {
@@ -44,19 +44,18 @@ Result<void> unpack_archives(const Folders& folders, OutputReader& output, Repai
 
         const auto name = rotated_name(file.number);
         const auto old_name = output.name_of(file);
-        const auto old = ANEL_TRY(open_existing(data, old_name, O_RDONLY));
-        auto plain = ANEL_TRY(NewFile::create_like(old.get(), data, {.kind = "repair", .what = name}));
+        const auto old = ANEL_TRY(data.open_file(old_name));
+        auto plain = ANEL_TRY(NewFile::create_like(old, data, {.kind = "repair", .name = name}));
         const auto write_part = [&](BytesView part, std::uint64_t at) {
-            return write_all(plain.fd(), {part}, at, "repair.write", name);
+            return plain.write({part}, at, "repair.write");
         };
         ANEL_TRY(for_each_frame(output, text, write_part));
         report.archives_put_aside.push_back(ANEL_TRY(set_aside(folders, old_name)));
         // Overwriting is safe. If a complete plain file existed, we would not be reading the archive.
         ANEL_TRY(plain.replace(name));
-        if (old_name != name && sys::unlink(data, old_name.c_str()) != 0)
-            return io_failure("remove " + old_name, errno);
+        if (old_name != name) ANEL_TRY(data.remove(old_name));
         ANEL_TRY(remove_word_index(folders, file.number));
-        ANEL_TRY(fsync_folder(data, "the data folder"));
+        ANEL_TRY(data.sync());
         output.forget_rotated();
     }
     return {};

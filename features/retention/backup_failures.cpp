@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "common/files/durable_file.hpp"
+#include "common/files/io/durable_file.hpp"
 #include "common/hash/crc32c.hpp"
 #include "common/text/escape.hpp"
 #include "features/reading/reader_names.hpp"
@@ -18,8 +18,8 @@ constexpr const char* failures_path = ".anel/backup-failures";
 constexpr std::size_t failure_bytes_max = 4096;
 
 Result<std::vector<std::string>> names_of_failures(const Folders& folders) {
-    const auto folder = ANEL_TRY(open_existing(folders.anel.get(), failures_folder, O_RDONLY | O_DIRECTORY));
-    auto names = folder.valid() ? ANEL_TRY(list_names(folder.get(), failures_path)) : std::vector<std::string>{};
+    const auto folder = ANEL_TRY(folders.anel.open_folder(failures_folder));
+    auto names = folder.valid() ? ANEL_TRY(folder.names()) : std::vector<std::string>{};
     std::erase_if(names, [](const std::string& name) { return name.starts_with('.'); });
     std::ranges::sort(names);
     return names;
@@ -36,8 +36,8 @@ bool is_hold_of(const ReaderName& reader, const std::string& name) {
 std::string name_for_target(std::string_view target) { return fmt::format("backup-{:08x}", crc32c(as_bytes(target))); }
 
 Result<void> record_backup_failure(const Folders& folders, std::string_view target, std::string_view cause) {
-    const auto folder = ANEL_TRY(make_folder(folders, folders.anel.get(), failures_folder));
-    auto file = ANEL_TRY(NewFile::create(folder.get(), {.kind = "failure", .what = failures_path}));
+    const auto folder = ANEL_TRY(make_folder(folders, folders.anel, failures_folder));
+    auto file = ANEL_TRY(NewFile::create(folder, {.kind = "failure"}));
     ANEL_TRY(file.append({as_bytes(fmt::format("the last update of the backup in {} failed: {}", target, cause))}));
     return file.replace(name_for_target(target));
 }
@@ -47,8 +47,7 @@ Result<void> clear_backup_failures(const Folders& folders, std::string_view upda
     const auto names = ANEL_TRY(names_of_failures(folders));
     for (const auto& name : names) {
         const bool has_hold = std::ranges::any_of(readers, [&](const auto& one) { return is_hold_of(one, name); });
-        if (!has_hold || name == name_for_target(updated))
-            ANEL_TRY(remove_file(folders.anel.get(), path_in_ledger(name), ledger_folder));
+        if (!has_hold || name == name_for_target(updated)) ANEL_TRY(folders.anel.remove(path_in_ledger(name)));
     }
     return {};
 }
@@ -58,10 +57,10 @@ Result<std::vector<std::string>> list_backup_failures(const Folders& folders) {
     const auto names = ANEL_TRY(names_of_failures(folders));
     const auto readers = names.empty() ? std::vector<ReaderName>{} : ANEL_TRY(list_readers(folders));
     for (const auto& name : names) {
-        const auto file = ANEL_TRY(open_existing(folders.anel.get(), path_in_ledger(name), O_RDONLY | O_NONBLOCK));
+        const auto file = ANEL_TRY(folders.anel.open_file(path_in_ledger(name), O_RDONLY | O_NONBLOCK));
         if (!file.valid()) continue;
         Bytes text(failure_bytes_max);
-        text.resize(ANEL_TRY(read_at(file.get(), text, 0, failures_path)));
+        text.resize(ANEL_TRY(file.read(text, 0)));
         const auto hold = std::ranges::find_if(readers, [&](const auto& one) { return is_hold_of(one, name); });
         const auto command = hold != readers.end()
                                  ? fmt::format("anel reader remove {} {}", hold->name, folders.path.string())

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/files/folder.hpp"
+#include "common/files/data_folder/folders.hpp"
 
 namespace anel {
 

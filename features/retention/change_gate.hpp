@@ -1,21 +1,16 @@
 // Lets a background task skip a full scan if the scan's inputs have not changed.
 #pragma once
 
-#include <fcntl.h>
-#include <sys/stat.h>
-
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include "common/files/io/folder.hpp"
 
 namespace anel {
 
-/// Returns the time of the last change to an entry of `folder`, or to `folder` itself if `name` is empty. The time is in
-/// nanoseconds, and is 0 for a missing entry. A folder changes whenever a file in it is created, renamed or deleted.
-[[nodiscard]] inline std::int64_t change_time(int folder, const char* name = "") {
-    struct stat status{};
-    ::fstatat(folder, name, &status, AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW);
-    return std::int64_t{status.st_ctim.tv_sec} * 1'000'000'000 + status.st_ctim.tv_nsec;
+/// Returns FileTimes::changed_ns of an entry, or of the folder itself. It is 0 for a missing entry.
+[[nodiscard]] inline std::int64_t change_time(const Folder& folder, const char* name = "") {
+    return folder.times_of(name).value_or(FileTimes{}).changed_ns;
 }
 
 /// @tparam State  the subset of the scan's inputs that is cheap to read

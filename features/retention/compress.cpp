@@ -4,19 +4,18 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
 #include <set>
 
-#include "common/files/durable_file.hpp"
-#include "common/files/errors.hpp"
-#include "common/files/fail_points.hpp"
-#include "common/files/file_lock.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/io/durable_file.hpp"
+#include "common/files/io/fail_points.hpp"
+#include "common/files/io/file_lock.hpp"
 #include "common/text/plural.hpp"
-#include "features/reading/opened_ledger.hpp"
 #include "features/retention/disk_space.hpp"
 #include "features/retention/free_in_steps.hpp"
-#include "ring/ledger/journal/text_sums.hpp"
+#include "ring/ledger/index/text_sums.hpp"
+#include "ring/ledger/opened_ledger.hpp"
 #include "ring/ledger/output/archive.hpp"
 #include "ring/ledger/output/output_writer.hpp"
 
@@ -35,7 +34,7 @@ public:
     Compression(const OpenedLedger& ledger, std::uint64_t number, const std::function<bool()>& should_continue,
                 RemovedFiles* removed)
         : folders_{ledger.folders},
-          data_{ledger.folders.data.get()},
+          data_{ledger.folders.data},
           should_continue_{should_continue},
           removed_{removed},
           file_{ledger.output.manifest().file(number)},
@@ -49,8 +48,8 @@ public:
     Result<void> run(bool& waits_for_others) {
         ANEL_TRY(take_plain());
         ANEL_TRY(check_other_archive());
-        archive_.emplace(ANEL_TRY(
-            NewFile::create_like(plain_.get(), data_, {.kind = "archive", .what = archive_name_, .sweeps = false})));
+        archive_.emplace(
+            ANEL_TRY(NewFile::create_like(plain_, data_, {.kind = "archive", .name = archive_name_, .sweeps = false})));
         ANEL_TRY(write_archive());
         ANEL_TRY(check_text());
         ANEL_TRY(name_archive());
@@ -60,36 +59,36 @@ public:
 private:
     /// Opens the plain file and locks it, so that the other nodes do not do the same work.
     Result<void> take_plain() {
-        const auto status = status_at(data_, plain_name_.c_str());
-        if (!status || !status->is_regular) return cancelled("the file was removed");
+        const auto status = data_.find(plain_name_);
+        if (!status || !status->is_regular()) return cancelled("the file was removed");
         // Freeing the file gradually requires write access. Fall back to read-only for another user's file.
-        auto found = open_existing(data_, plain_name_, O_RDWR | O_NOFOLLOW);
-        if (!found) found = open_existing(data_, plain_name_, O_RDONLY | O_NOFOLLOW);
+        auto found = data_.open_file(plain_name_, O_RDWR | O_NOFOLLOW);
+        if (!found) found = data_.open_file(plain_name_, O_RDONLY | O_NOFOLLOW);
         plain_ = ANEL_TRY(std::move(found));
-        const int fd = plain_.get();
+
         if (!plain_.valid()) return cancelled("the file was removed");
         // If we cannot get the lock only because a reader holds a shared lock, continue without it. Several nodes may
         // then compress the same file, which is harmless because they produce equivalent archives.
-        if (lock_range(fd, LockKind::exclusive, compression_byte) != Lock::taken &&
-            is_write_locked(fd, compression_byte)) {
+        if (lock_range(plain_, LockKind::exclusive, compression_byte) != Lock::taken &&
+            is_write_locked(plain_, compression_byte)) {
             return cancelled("another process is compressing the file");
         }
-        return check_named(plain_.get(), plain_name_);
+        return check_named(plain_, plain_name_);
     }
 
     /// An archive may already exist after a crash, or if someone is running `zstd` or `unzstd`.
     Result<void> check_other_archive() {
-        const auto other = ANEL_TRY(open_existing(data_, archive_name_, O_RDONLY | O_NONBLOCK));
+        const auto other = ANEL_TRY(data_.open_file(archive_name_, O_RDONLY | O_NONBLOCK));
         if (!other.valid()) return {};
         // If the plain file is newer than the archive, someone has extracted it. Keep the plain file, because `unzstd
         // --rm` may be about to delete the archive.
-        const auto plain_created = ANEL_TRY(identity_of(plain_.get(), plain_name_)).created_ns;
-        if (plain_created > ANEL_TRY(identity_of(other.get(), archive_name_)).created_ns)
+        const auto plain_created = ANEL_TRY(plain_.identity()).created_ns;
+        if (plain_created > ANEL_TRY(other.identity()).created_ns)
             return cancelled("the file was unpacked from its archive");
         // If the existing archive is incomplete, `zstd` may still be writing it. Do not replace it, because `zstd`
         // deletes its output path when interrupted, which would delete our archive.
-        auto reader = ANEL_TRY(ArchiveReader::open(other.get(), archive_name_, bytes_));
-        if (!ANEL_TRY(reader.is_complete(other.get()))) {
+        auto reader = ANEL_TRY(ArchiveReader::open(other, bytes_));
+        if (!ANEL_TRY(reader.is_complete(other))) {
             return modified_externally(fmt::format("{} already exists, but is incomplete", path_of(archive_name_)),
                                        "remove it");
         }
@@ -99,8 +98,8 @@ private:
             ReadAhead ahead;
             return crc_of_text(ahead, read, {0, bytes_});
         };
-        const auto archived = crc_of([&](auto into, auto at) { return reader.read(other.get(), into, at); });
-        const auto plain = crc_of([&](auto into, auto at) { return read_at(plain_.get(), into, at, plain_name_); });
+        const auto archived = crc_of([&](auto into, auto at) { return reader.read(other, into, at); });
+        const auto plain = crc_of([&](auto into, auto at) { return plain_.read(into, at); });
         if (archived && plain && *archived == *plain) return {};
         return modified_externally(
             fmt::format("{} may have text that {} has lost", path_of(archive_name_), plain_name_),
@@ -108,7 +107,7 @@ private:
     }
 
     Result<void> write_archive() {
-        if (const auto size = ANEL_TRY(status_of(plain_.get(), plain_name_)).bytes; size != bytes_) {
+        if (const auto size = ANEL_TRY(plain_.status()).bytes; size != bytes_) {
             return is_damaged(fmt::format("it has {}, but the ring wrote {}", plural(size, "byte"), bytes_));
         }
         ArchiveEncoder encoder;
@@ -116,7 +115,7 @@ private:
         for (std::uint64_t at = 0; at < bytes_; at += archive_frame_bytes) {
             ANEL_TRY(check_wanted());
             part.resize(std::min<std::uint64_t>(archive_frame_bytes, bytes_ - at));
-            ANEL_TRY(read_at(plain_.get(), part, at, plain_name_));
+            ANEL_TRY(plain_.read(part, at));
             const auto frame = ANEL_TRY(encoder.frame(part));
             ANEL_TRY(append(frame));
         }
@@ -133,8 +132,7 @@ private:
         written_ += bytes.size();
         // Write back incrementally, because one large final sync would stall the journal's syncs.
         if (written_ - written_back_ >= OutputWriter::write_back_bytes) {
-            sys::start_write_back(archive_->fd(), static_cast<off_t>(written_back_),
-                                  static_cast<off_t>(written_ - written_back_));
+            archive_->start_write_back({written_back_, written_});
             written_back_ = written_;
         }
         return {};
@@ -143,10 +141,10 @@ private:
     /// Decompresses the archive and verifies it against the ledger's checksums.
     Result<void> check_text() {
         auto index = ANEL_TRY(IndexReader::open(folders_, file_));
-        auto reader = ANEL_TRY(ArchiveReader::open(archive_->fd(), archive_name_, bytes_));
+        auto reader = ANEL_TRY(ArchiveReader::open(*archive_, bytes_));
         const ReadAt read = [&](std::span<std::byte> into, std::uint64_t at) -> Result<std::size_t> {
             ANEL_TRY(check_wanted());
-            return reader.read(archive_->fd(), into, at - file_.base);
+            return reader.read(*archive_, into, at - file_.base);
         };
         const auto no_sum = [this](Round) -> Result<void> {
             return is_damaged(".anel has no checksums for this file");
@@ -166,28 +164,25 @@ private:
     /// archive, so the rename fails.
     Result<void> name_archive() {
         const auto hidden = temporary_archive_name(file_.number);
-        sys::unlink(data_, hidden.c_str());  // may be left over from a crash
+        data_.try_remove(hidden);  // may be left over from a crash
         if (!ANEL_TRY(archive_->publish(hidden))) return cancelled("another process is compressing the file");
         // Check for another archive again, because compression takes a while.
-        auto named = check_other_archive().and_then([this] { return check_named(plain_.get(), plain_name_); });
+        auto named = check_other_archive().and_then([this] { return check_named(plain_, plain_name_); });
         fail_points::pass("archive.before_rename");
-        if (named && sys::rename(data_, hidden.c_str(), archive_name_.c_str()) != 0) {
-            named = errno == ENOENT ? cancelled("the file was removed") : io_failure("create " + archive_name_, errno);
-        }
-        if (!named) sys::unlink(data_, hidden.c_str());
+        if (named) named = data_.rename(hidden, archive_name_);
+        if (!named && named.error().error_number == ENOENT) named = cancelled("the file was removed");
+        if (!named) data_.try_remove(hidden);
         return named;
     }
 
     Result<void> remove_plain(bool& waits_for_others) {
         fail_points::pass("archive.named");
-        ANEL_TRY(fsync_folder(data_, "the data folder"));
+        ANEL_TRY(data_.sync());
         // While both files existed, someone may have deleted the archive, or replaced both with a new plain file.
-        ANEL_TRY(check_named(archive_->fd(), archive_name_));
-        ANEL_TRY(check_named(plain_.get(), plain_name_));
-        if (unlink_tracked(removed_, data_, plain_name_) != 0 && errno != ENOENT) {
-            return io_failure("remove " + plain_name_, errno);
-        }
-        ANEL_TRY(fsync_folder(data_, "the data folder"));
+        ANEL_TRY(check_named(*archive_, archive_name_));
+        ANEL_TRY(check_named(plain_, plain_name_));
+        ANEL_TRY(remove_tracked(removed_, data_, plain_name_));
+        ANEL_TRY(data_.sync());
         if (bytes_ <= free_step_bytes) return {};
         const auto pause = [this] {
             env().sleep(std::chrono::milliseconds{10});
@@ -201,12 +196,12 @@ private:
     Result<void> check_wanted() {
         if (!should_continue_()) return cancelled("cancelled by shutdown");
         // Stop if the file was deleted, because keeping it open wastes disk space.
-        return check_named(plain_.get(), plain_name_);
+        return check_named(plain_, plain_name_);
     }
 
-    Result<void> check_named(int fd, const std::string& name) const {
-        const auto status = ANEL_TRY(status_of(fd, name));
-        return status_if_same(data_, name.c_str(), status.inode) ? Result<void>{} : cancelled("the file was removed");
+    Result<void> check_named(const File& file, const std::string& name) const {
+        const auto status = ANEL_TRY(file.status());
+        return data_.find_same(name, status.inode) ? Result<void>{} : cancelled("the file was removed");
     }
 
     [[nodiscard]] std::string path_of(const std::string& name) const { return (folders_.path / name).string(); }
@@ -215,7 +210,7 @@ private:
     }
 
     const Folders& folders_;
-    int data_;
+    const Folder& data_;
     const std::function<bool()>& should_continue_;
     RemovedFiles* removed_;
     OutputFile file_;
@@ -224,7 +219,7 @@ private:
     std::uint64_t bytes_;  ///< the uncompressed size
     std::string plain_name_;
     std::string archive_name_;
-    Descriptor plain_;
+    File plain_;
     std::optional<NewFile> archive_;
     std::uint64_t written_ = 0;
     std::uint64_t written_back_ = 0;
@@ -232,8 +227,8 @@ private:
 
 /// Returns the numbers of the uncompressed rotated files, newest first. Also deletes abandoned archives, and temporary
 /// archives whose source file no longer exists, so that a frozen node cannot resurrect a file that was deleted with `rm`.
-Result<std::set<std::uint64_t, std::greater<>>> list_plain_files(int data) {
-    const auto names = ANEL_TRY(list_names(data, "the data folder"));
+Result<std::set<std::uint64_t, std::greater<>>> list_plain_files(const Folder& data) {
+    const auto names = ANEL_TRY(data.names());
     if (std::ranges::any_of(names, is_hidden_name)) remove_abandoned(data, "archive");
     std::set<std::uint64_t, std::greater<>> plain;
     for (const auto& name : names) {
@@ -243,7 +238,7 @@ Result<std::set<std::uint64_t, std::greater<>>> list_plain_files(int data) {
     for (const auto& name : names) {
         const auto hidden = waiting_file(name);
         if (hidden && name == temporary_archive_name(hidden->number) && !plain.contains(hidden->number)) {
-            sys::unlink(data, name.c_str());
+            data.try_remove(name);
         }
     }
     return plain;
@@ -254,7 +249,7 @@ Result<std::set<std::uint64_t, std::greater<>>> list_plain_files(int data) {
 Result<CompressReport> compress_rotated(const std::filesystem::path& folder, Backoff& backoff,
                                         const std::function<bool()>& should_continue, RemovedFiles* removed) {
     const auto folders = ANEL_TRY(open_folder_to_read(folder));
-    const auto plain = ANEL_TRY(list_plain_files(folders.data.get()));
+    const auto plain = ANEL_TRY(list_plain_files(folders.data));
     std::erase_if(backoff, [&](const auto& one) { return !plain.contains(one.first) || one.second <= env().now(); });
     CompressReport report;
     if (plain.size() == backoff.size()) return report;
@@ -270,7 +265,7 @@ Result<CompressReport> compress_rotated(const std::filesystem::path& folder, Bac
         if (done) report.archived.push_back(number);
         if (done || done.error().code == ErrorCode::cancelled) continue;
         // Ignore the error if the file was deleted while we were compressing it.
-        if (!status_at(folders.data.get(), rotated_name(number).c_str())) continue;
+        if (!folders.data.find(rotated_name(number))) continue;
         const auto now = env().now();
         backoff[number] = now + std::max<Env::Time::duration>(backoff_min, (now - begun) * backoff_factor);
         report.failed[number] = {done.error().code,

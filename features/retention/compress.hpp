@@ -7,7 +7,7 @@
 #include <map>
 #include <vector>
 
-#include "common/files/files.hpp"
+#include "common/files/io/folder.hpp"
 #include "features/retention/removed_files.hpp"
 
 namespace anel {

@@ -1,11 +1,10 @@
 // Reports the free space on a folder's disk.
 #pragma once
 
-#include <sys/statvfs.h>
-
 #include <algorithm>
 #include <cstdint>
 #include <limits>
+#include "common/files/io/folder.hpp"
 
 namespace anel {
 
@@ -21,10 +20,9 @@ struct DiskSpace {
     [[nodiscard]] bool has_headroom() const { return available >= 3 * reserve(); }
 };
 
-[[nodiscard]] inline DiskSpace disk_space_at(int fd) {
-    struct statvfs system{};
-    if (::fstatvfs(fd, &system) != 0 || system.f_blocks == 0) return {};
-    return {system.f_blocks * system.f_frsize, system.f_bavail * system.f_frsize};
+[[nodiscard]] inline DiskSpace disk_space_at(const Folder& folder) {
+    const auto volume = folder.volume().value_or(VolumeStatus{});
+    return volume.bytes == 0 ? DiskSpace{} : DiskSpace{volume.bytes, volume.free_bytes};
 }
 
 }  // namespace anel

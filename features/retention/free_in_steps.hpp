@@ -1,11 +1,10 @@
 // Frees a deleted file's space gradually, because freeing blocks stalls all syncs on the disk.
 #pragma once
 
-#include <cerrno>
 #include <cstdint>
 #include <functional>
 
-#include "common/files/files.hpp"
+#include "common/files/io/folder.hpp"
 
 namespace anel {
 
@@ -18,18 +17,20 @@ inline constexpr std::uint64_t free_step_bytes = 4 << 20;
 /// @param waits  whether to wait for other processes. It is set to false after a timeout, so that the caller does not
 ///     wait again for each remaining file.
 /// @return false if `pause` returned false
-inline bool free_in_steps(Descriptor file, const std::function<bool()>& pause, bool& waits) {
+inline bool free_in_steps(File file, const std::function<bool()>& pause, bool& waits) {
     constexpr int sole_opener_retries_max = 120;
     if (!file.valid()) return true;
-    for (int pauses = 0; !sys::is_sole_opener(file.get()); ++pauses) {
+    for (int pauses = 0;; ++pauses) {
+        const auto is_alone = file.is_sole_opener();
+        if (is_alone == true) break;
         if (pauses == sole_opener_retries_max) waits = false;
-        if (errno != EAGAIN || !waits) return true;
+        if (!is_alone || !waits) return true;
         if (!pause()) return false;
     }
-    const auto status = status_at(file.get(), "");
+    const auto status = file.status();
     for (auto bytes = status && status->link_count == 0 ? status->bytes : 0; bytes > free_step_bytes;) {
         bytes -= free_step_bytes;
-        if (sys::truncate(file.get(), static_cast<off_t>(bytes)) != 0) break;
+        if (!file.truncate(bytes)) break;
         if (!pause()) return false;
     }
     return true;

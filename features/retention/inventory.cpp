@@ -9,7 +9,7 @@
 namespace anel {
 
 Result<void> Inventory::update(const Folders& folders) {
-    range_ = ANEL_TRY(read_manifest_range(folders.anel.get()));
+    range_ = ANEL_TRY(read_manifest_range(folders.anel));
     // Go from newest to oldest, so that an index is measured after we have seen whether a newer one exists.
     const std::uint64_t lowest = std::clamp(growing_, range_.first, std::max(range_.first, range_.newest));
     for (auto number = range_.newest; number >= lowest; --number) {
@@ -26,7 +26,7 @@ Result<void> Inventory::update(const Folders& folders) {
 
 void Inventory::examine(const Folders& folders, std::uint64_t number) {
     const auto size_of = [&](const std::string& name) {
-        const auto status = status_at(folders.data.get(), name.c_str());
+        const auto status = folders.data.find(name);
         return status ? std::optional{in_blocks(status->bytes)} : std::nullopt;
     };
     // Compression creates the archive before it deletes the plain file, so this order finds at least one of them.
@@ -58,7 +58,7 @@ std::uint64_t Inventory::find_missing(const Folders& folders) {
 
 std::uint64_t Inventory::find_missing_oldest(const Folders& folders) {
     // Retention records a removal before it makes it, so a later look at the record cannot miss one that we have seen.
-    const auto removed = [&] { return removed_up_to(folders.anel.get()).value_or(std::nullopt).value_or(UINT64_MAX); };
+    const auto removed = [&] { return removed_up_to(folders.anel).value_or(std::nullopt).value_or(UINT64_MAX); };
     const auto first = entries_.upper_bound(removed());
     if (first == entries_.end() || first->first >= range_.newest) return 0;
     const auto number = first->first;

@@ -14,7 +14,7 @@
 #include <set>
 #include <utility>
 
-#include "common/files/folder.hpp"
+#include "common/files/data_folder/folders.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
 
 namespace anel {

@@ -24,7 +24,7 @@ Result<std::optional<IndexEntry>> first_changed(DurableRounds& rounds, Round fro
 }  // namespace
 
 std::string OutputCheck::run() {
-    const auto changed_at = change_time(AT_FDCWD, (folder_ / output_name).c_str());
+    const auto changed_at = change_time(Folder::open(folder_).value_or(Folder{}), output_name);
     if (!gate_.opens(changed_at, std::chrono::steady_clock::now()) && fault_.empty()) return {};
     auto fault = find_fault();
     // Other errors are not about output.txt, and the node or its readers report them.

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "features/retention/change_gate.hpp"
-#include "ring/ledger/journal/round_index.hpp"
+#include "ring/ledger/index/round_index.hpp"
 
 namespace anel {
 

@@ -4,17 +4,16 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <map>
 
 #include "features/reading/folder_reader.hpp"
-#include "features/reading/opened_ledger.hpp"
 #include "features/retention/disk_space.hpp"
 #include "features/retention/free_in_steps.hpp"
 #include "features/retention/inventory.hpp"
 #include "features/search/word_index.hpp"
-#include "ring/ledger/journal/round_index.hpp"
+#include "ring/ledger/index/round_index.hpp"
 #include "ring/ledger/markers.hpp"
+#include "ring/ledger/opened_ledger.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 #include "ring/ledger/output/removals.hpp"
 
@@ -35,12 +34,12 @@ public:
           options_{options},
           limits_{options.limits.any() ? options.limits : stored.retention},
           old_files_{count_old_files(manifest_, limits_.days, options.now_us)},
-          disk_{disk_space_at(ledger.folders.data.get())} {}
+          disk_{disk_space_at(ledger.folders.data)} {}
 
     Result<PruneReport> run() {
         using Obstacle = PruneReport::Obstacle;
         const auto rotated = ANEL_TRY(measure());
-        const auto removed_before = ANEL_TRY(removed_up_to(folders_.anel.get()));
+        const auto removed_before = ANEL_TRY(removed_up_to(folders_.anel));
         if (options_.accepts_gap) accepted_below_ = ANEL_TRY(output_.oldest()).number;
         const auto readers = is_backup_ ? std::vector<ReaderName>{} : ANEL_TRY(list_readers(folders_));
         for (const auto& [number, file] : rotated) {
@@ -142,7 +141,7 @@ private:
     }
 
     [[nodiscard]] std::optional<std::uint64_t> bytes_of_file(const std::string& name) const {
-        const auto status = status_at(folders_.data.get(), name.c_str());
+        const auto status = folders_.data.find(name);
         return status ? std::optional{in_blocks(status->bytes)} : std::nullopt;
     }
 
@@ -165,7 +164,7 @@ private:
     Result<std::map<std::uint64_t, Rotated>> measure() {
         const std::uint64_t newest = manifest_.back().number;
         auto numbers = ANEL_TRY(list_indexed(folders_));
-        const auto names = ANEL_TRY(list_names(folders_.data.get(), "the data folder"));
+        const auto names = ANEL_TRY(folders_.data.names());
         for (const auto& name : names) numbers.push_back(rotated_number(name).value_or(0));
         std::ranges::sort(numbers);
         std::map<std::uint64_t, Rotated> rotated;
@@ -190,21 +189,20 @@ private:
     /// Deletes an output file, syncs the folder, and then deletes the file's index. Readers open the index first, so
     /// they never see an output file without its index. Returns false if the output file was already deleted.
     Result<bool> remove(std::uint64_t number) {
-        const int data = folders_.data.get();
-        if (ANEL_TRY(removed_up_to(folders_.anel.get()))) {
+        const auto& data = folders_.data;
+        if (ANEL_TRY(removed_up_to(folders_.anel))) {
             const auto recorded = record_removal(folders_, number);
             if (!recorded && recorded.error().code != ErrorCode::disk_full) return tl::unexpected{recorded.error()};
         }
         ANEL_TRY(remove_discarded_text(folders_, number));
-        std::vector<Descriptor> removed;
+        std::vector<File> removed;
         // The order matters. Deleting the archive last ensures that a concurrent compression cannot recreate it by
         // renaming the temporary archive.
         for (const auto& name : {rotated_name(number), temporary_archive_name(number), archive_name(number)}) {
             auto file = open_to_free(name);
-            if (unlink_tracked(options_.removed, data, name) == 0) removed.push_back(std::move(file));
-            else if (errno != ENOENT) return io_failure("remove " + name, errno);
+            if (ANEL_TRY(remove_tracked(options_.removed, data, name))) removed.push_back(std::move(file));
         }
-        if (sys::fsync(data) != 0) return io_failure("sync the data folder", errno);
+        ANEL_TRY(data.sync());
         for (auto& file : removed) free_gradually(std::move(file));
         ANEL_TRY(remove_word_index(folders_, number));
         auto index = open_to_free(index_name(number));
@@ -212,21 +210,20 @@ private:
         const auto gone = manifest_.is_trimmed(number) ? OutputFile{.number = number} : manifest_.file(number);
         auto dropped = drop_index(folders_, gone, manifest_.after(number));
         if (dropped) free_gradually(std::move(index));
-        if (dropped) dropped = trim_manifest(folders_.anel.get(), number);
+        if (dropped) dropped = trim_manifest(folders_.anel, number);
         // Ignore a full disk. Deleting the next file may free enough space, and the next call retries this step.
         if (!dropped && dropped.error().code != ErrorCode::disk_full) return forward_error(dropped);
         return !removed.empty();
     }
 
-    /// Opens a large file so that it can be truncated gradually after the unlink. Returns an invalid descriptor if the
+    /// Opens a large file so that it can be truncated gradually after the unlink. Returns an invalid handle if the
     /// unlink should free it all at once.
-    Descriptor open_to_free(const std::string& name) {
+    File open_to_free(const std::string& name) {
         if (!options_.pause || bytes_of_file(name).value_or(0) <= free_step_bytes) return {};
-        auto fd = open_existing(folders_.data.get(), name, O_RDWR | O_NOFOLLOW);
-        return fd ? std::move(*fd) : Descriptor{};
+        return folders_.data.open_file(name, O_RDWR | O_NOFOLLOW).value_or(File{});
     }
 
-    void free_gradually(Descriptor file) {
+    void free_gradually(File file) {
         must_stop_ = must_stop_ || !free_in_steps(std::move(file), options_.pause, waits_for_others_);
     }
 

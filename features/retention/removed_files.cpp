@@ -7,18 +7,18 @@
 
 namespace anel {
 
-int RemovedFiles::unlink(int folder, const char* name) {
-    const auto status = rotated_number(name) ? status_at(folder, name) : std::nullopt;
+Result<bool> RemovedFiles::remove(const Folder& folder, const std::string& name) {
+    const auto status = rotated_number(name) ? folder.find(name) : std::nullopt;
     // Watch the file to find out when the kernel frees its space. Skip files with another hard link, because someone is
     // keeping them on purpose.
     int watch = -1;
     if (status && status->link_count == 1) {
         if (!watch_) watch_.emplace();
-        watch = ::inotify_add_watch(watch_->descriptor(), fmt::format("/proc/self/fd/{}/{}", folder, name).c_str(),
+        watch = ::inotify_add_watch(watch_->descriptor(), fmt::format("{}/{}", folder.stable_path(), name).c_str(),
                                     IN_DELETE_SELF | IN_DONT_FOLLOW);
     }
-    const int result = sys::unlink(folder, name);
-    if (result == 0 && watch >= 0) held_[watch] = {status->bytes, env().now()};
+    auto result = folder.remove(name);
+    if (result == true && watch >= 0) held_[watch] = {status->bytes, env().now()};
     return result;
 }
 

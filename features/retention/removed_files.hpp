@@ -6,15 +6,16 @@
 #include <optional>
 
 #include "common/base/file_watch.hpp"
-#include "common/files/files.hpp"
+#include "common/files/io/env.hpp"
+#include "common/files/io/folder.hpp"
 
 namespace anel {
 
 /// Deletes rotated files, and keeps track of them until their space is freed.
 class RemovedFiles {
 public:
-    /// Like sys::unlink().
-    int unlink(int folder, const char* name);
+    /// Like Folder::remove().
+    [[nodiscard]] Result<bool> remove(const Folder& folder, const std::string& name);
     /// Returns the total size of the files that were deleted before this time but are still open in some process.
     [[nodiscard]] std::uint64_t bytes_held(Env::Time removed_before);
 
@@ -27,9 +28,9 @@ private:
     std::map<int, Removed> held_;     ///< keyed by watch descriptor
 };
 
-/// Like sys::unlink(), but lets `removed` track the file, unless it is null.
-inline int unlink_tracked(RemovedFiles* removed, int folder, const std::string& name) {
-    return removed != nullptr ? removed->unlink(folder, name.c_str()) : sys::unlink(folder, name.c_str());
+/// Like Folder::remove(), but lets `removed` track the file, unless it is null.
+[[nodiscard]] inline Result<bool> remove_tracked(RemovedFiles* removed, const Folder& folder, const std::string& name) {
+    return removed != nullptr ? removed->remove(folder, name) : folder.remove(name);
 }
 
 }  // namespace anel

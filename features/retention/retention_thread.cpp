@@ -35,8 +35,8 @@ constexpr auto closed_within = 5s;
 constexpr std::string_view held_back = "retention is held back: ";
 
 std::vector<std::int64_t> times_of(const Folders& folders) {
-    const int anel = folders.anel.get();
-    return {change_time(folders.data.get()), change_time(folders.checkpoint.get()), change_time(anel),
+    const auto& anel = folders.anel;
+    return {change_time(folders.data), change_time(folders.checkpoint), change_time(anel),
             change_time(anel, index_folder), change_time(anel, words_folder)};
 }
 
@@ -73,7 +73,7 @@ bool RetentionThread::sleep_unless_stopped(std::chrono::milliseconds time, const
 
 void RetentionThread::scan_if_due(const std::stop_token& stop) {
     // Check the output's size between regular scans, because it can grow by hundreds of megabytes in that time.
-    const auto output = status_at(AT_FDCWD, (folder_ / "output.txt").c_str()).value_or(FileStatus{});
+    const auto output = find_file((folder_ / "output.txt")).value_or(FileStatus{});
     const auto limit = settings_.retention.bytes;
     const bool has_grown =
         output.inode != output_.inode || output.bytes < output_.bytes || output.bytes - output_.bytes > limit / 32;
@@ -96,7 +96,7 @@ void RetentionThread::scan_if_due(const std::stop_token& stop) {
 
 Result<void> RetentionThread::inspect(ScanResult& result) {
     auto folders = ANEL_TRY(open_folder_to_read(folder_));
-    result.disk = disk_space_at(folders.data.get());
+    result.disk = disk_space_at(folders.data);
     if (!ANEL_TRY(open_inner_folders(folders))) return {};
     const auto wall_time = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
     result.backup_age = age_of_backup(folders, last_backup_file, wall_time);
@@ -110,9 +110,8 @@ Result<void> RetentionThread::inspect(ScanResult& result) {
         check_at_ = Clock::now() + check_every;
     }
     const bool compresses = settings_.compress != Compress::off;
-    std::erase_if(not_compressed_, [&](const auto& one) {
-        return !compresses || !status_at(folders.data.get(), rotated_name(one.first).c_str());
-    });
+    std::erase_if(not_compressed_,
+                  [&](const auto& one) { return !compresses || !folders.data.find(rotated_name(one.first)); });
 
     if (Clock::now() >= check_output_at_) {
         output_fault_ = output_check_.run();
@@ -134,7 +133,7 @@ Result<void> RetentionThread::inspect(ScanResult& result) {
     if (const auto missing = inventory_.find_missing_oldest(folders); missing != 0)
         result.warnings.push_back(
             fmt::format("{}{}: {}", rotated_name(missing), missing_oldest, missing_oldest_hint(folder_)));
-    if (result.upload_age && status_at(folders.anel.get(), "offsite-damaged"))
+    if (result.upload_age && folders.anel.find("offsite-damaged"))
         result.warnings.emplace_back(
             "the off-site repository has failed its check, so it may not be restorable: run restic check");
     if (compresses && !compress_error_.empty()) result.warnings.push_back(compress_error_);

@@ -6,9 +6,9 @@
 #include <chrono>
 #include <utility>
 
-#include "common/files/bytes.hpp"
-#include "common/files/durable_file.hpp"
-#include "common/files/file_lock.hpp"
+#include "common/files/io/bytes.hpp"
+#include "common/files/io/durable_file.hpp"
+#include "common/files/io/file_lock.hpp"
 #include "common/os/log.hpp"
 #include "features/retention/disk_space.hpp"
 #include "features/search/word_index.hpp"
@@ -34,8 +34,8 @@ FileNumbers WordIndexer::run(std::uint64_t first, const std::function<bool()>& s
 
 Result<void> WordIndexer::sweep(const Folders& folders, std::uint64_t first) {
     done_.erase(done_.begin(), done_.lower_bound(first));
-    const auto words = ANEL_TRY(open_existing(folders.anel.get(), words_folder, O_RDONLY | O_DIRECTORY));
-    if (words.valid()) remove_abandoned(words.get(), "words");
+    const auto words = ANEL_TRY(folders.anel.open_folder(words_folder));
+    remove_abandoned(words, "words");
     for (const auto file : ANEL_TRY(list_word_indexes(folders))) {
         if (file < first) ANEL_TRY(remove_word_index(folders, file));
     }
@@ -46,7 +46,7 @@ bool WordIndexer::check(FolderReader& reader, const Folders& folders, std::uint6
                         const std::function<bool()>& should_continue) {
     if (const auto failed = failed_.find(file); failed != failed_.end() && env().now() < failed->second.retry_at)
         return false;
-    const auto status_of_name = [&](const std::string& name) { return status_at(folders.data.get(), name.c_str()); };
+    const auto status_of_name = [&](const std::string& name) { return folders.data.find(name); };
     if (!status_of_name(archive_name(file))) {
         const auto removed = status_of_name(word_index_name(file)) ? remove_word_index(folders, file) : Result<void>{};
         if (removed) failed_.erase(file);
@@ -81,28 +81,28 @@ ReadResult<bool> WordIndexer::index_one(FolderReader& reader, std::uint64_t file
     // The lock only keeps several nodes from building the same index. Lock the archive's round index file instead of
     // the archive itself, because an exclusive lock needs write access and the archive may be read-only.
     const auto folders = [&]() -> const Folders& { return reader.folders(); };  // a read may reopen the folders
-    const Descriptor lock{open_at(folders().data.get(), index_name(file).c_str(), O_RDWR | O_NOFOLLOW | O_CLOEXEC)};
-    if (lock.valid() && lock_range(lock.get(), LockKind::exclusive, compression_byte) != Lock::taken &&
-        is_write_locked(lock.get(), compression_byte)) {
+    const auto lock = folders().data.open_file(index_name(file), O_RDWR | O_NOFOLLOW).value_or(File{});
+    if (lock.valid() && lock_range(lock, LockKind::exclusive, compression_byte) != Lock::taken &&
+        is_write_locked(lock, compression_byte)) {
         return false;
     }
     if (read_word_index(reader, file)) return true;  // the previous lock holder just created the index
 
-    const auto archive = ANEL_TRY(open_existing(folders().data.get(), archive_name(file), O_RDONLY | O_NONBLOCK));
+    const auto archive = ANEL_TRY(folders().data.open_file(archive_name(file), O_RDONLY | O_NONBLOCK));
     if (!archive.valid()) return false;
-    const auto words = ANEL_TRY(make_folder(folders(), folders().anel.get(), words_folder));
+    const auto words = ANEL_TRY(make_folder(folders(), folders().anel, words_folder));
     // An index reveals which words the archive contains, so it gets the archive's permissions.
-    auto made = ANEL_TRY(NewFile::create_like(archive.get(), words.get(),
-                                              {.kind = "words", .what = word_index_name(file), .sweeps = false}));
+    auto made = ANEL_TRY(
+        NewFile::create_like(archive, words, {.kind = "words", .name = std::to_string(file), .sweeps = false}));
     const auto append = [&](BytesView part) -> ReadResult<void> {
-        const auto disk = disk_space_at(words.get());
+        const auto disk = disk_space_at(words);
         if (disk.available < disk.reserve() + part.size())
             return read_failure(ReadFault::unreadable, "the disk is nearly full");
         ANEL_TRY(made.append({part}));
         return {};
     };
     const auto crc = ANEL_TRY(make_word_index(reader, file, should_continue, append));
-    ANEL_TRY(write_all(made.fd(), {bytes_of(crc)}, 0, "words.write", word_index_name(file)));
+    ANEL_TRY(made.write({bytes_of(crc)}, 0, "words.write"));
     ANEL_TRY(made.replace(std::to_string(file)));
     return true;
 }

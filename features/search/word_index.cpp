@@ -6,10 +6,9 @@
 
 #include <algorithm>
 #include <bit>
-#include <cerrno>
 #include <unordered_set>
 
-#include "common/files/bytes.hpp"
+#include "common/files/io/bytes.hpp"
 #include "common/hash/crc32c.hpp"
 #include "common/hash/xxh3.hpp"
 #include "common/text/text_scan.hpp"
@@ -148,11 +147,12 @@ std::optional<WordsHeader> header_for(const FolderReader& reader, std::uint64_t 
     if (number == 0 || number >= manifest.back().number || manifest.is_trimmed(number)) return std::nullopt;
     const auto& file = manifest.file(number);
     const auto archive = reader.output().archive_of(file);
-    const auto status = archive ? status_at(*archive, "") : std::nullopt;
+    if (!archive) return std::nullopt;
+    const auto status = archive->status();
     if (!status) return std::nullopt;
     constexpr std::uint64_t tail_bytes = 8 * 1024;
     Bytes tail(std::min(status->bytes, tail_bytes));
-    if (!read_at(*archive, tail, status->bytes - tail.size(), "an archive")) return std::nullopt;
+    if (!archive->read(tail, status->bytes - tail.size())) return std::nullopt;
     return WordsHeader{.archive_crc = crc32c(tail),
                        .archive_bytes = status->bytes,
                        .ledger = reader.identity().id.value,
@@ -160,7 +160,7 @@ std::optional<WordsHeader> header_for(const FolderReader& reader, std::uint64_t 
 }
 
 struct StoredIndex {
-    Descriptor fd;
+    File file;
     std::uint64_t bytes = 0;  ///< 0 if the file is implausibly large
     WordsHeader header{};     ///< incomplete if the file is too short
 };
@@ -168,20 +168,17 @@ struct StoredIndex {
 /// Returns nullopt if the index is missing or unreadable.
 std::optional<StoredIndex> open_word_index(const FolderReader& reader, std::uint64_t file) {
     const auto name = word_index_name(file);
-    StoredIndex index{
-        Descriptor{open_at(reader.folders().data.get(), name.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)}};
-    const auto status = index.fd.valid() ? status_at(index.fd.get(), "") : std::nullopt;
-    if (!status || !status->is_regular) return std::nullopt;
+    StoredIndex index{reader.folders().data.open_file(name, O_RDONLY | O_NONBLOCK).value_or(File{})};
+    const auto status = index.file.status();
+    if (!status || !status->is_regular()) return std::nullopt;
     const std::uint64_t text_bytes = reader.output().end_of(file) - reader.manifest().file(file).base;
     index.bytes = status->bytes <= 2 * text_bytes + 4096 ? status->bytes : 0;
-    if (!read_at(index.fd.get(), std::as_writable_bytes(std::span{&index.header, 1}), 0, name)) return std::nullopt;
+    if (!index.file.read(std::as_writable_bytes(std::span{&index.header, 1}), 0)) return std::nullopt;
     return index;
 }
 
-/// Returns an invalid descriptor if the folder does not exist yet.
-Result<Descriptor> open_words_folder(const Folders& folders) {
-    return open_existing(folders.anel.get(), words_folder, O_RDONLY | O_DIRECTORY);
-}
+/// The folder may not exist yet.
+Result<Folder> open_words_folder(const Folders& folders) { return folders.anel.open_folder(words_folder); }
 
 }  // namespace
 
@@ -223,7 +220,7 @@ std::optional<std::vector<WordBlock>> read_word_index(FolderReader& reader, std:
     const auto read_next = [&](std::uint64_t bytes) {
         if (bytes == 0 || bytes > stored->bytes - at) return false;
         buffer.resize(bytes);
-        if (read_at(stored->fd.get(), buffer, at, "a word index").value_or(0) != bytes) return false;
+        if (stored->file.read(buffer, at).value_or(0) != bytes) return false;
         crc = crc32c(buffer, crc);
         at += bytes;
         return true;
@@ -284,7 +281,7 @@ bool has_wrong_word_index(FolderReader& reader, std::uint64_t file) {
     Bytes found;
     const auto compare = [&](BytesView right) -> ReadResult<void> {
         found.resize(right.size());
-        ANEL_TRY(read_at(stored->fd.get(), found, at, word_index_name(file)));
+        ANEL_TRY(stored->file.read(found, at));
         crc = crc32c(BytesView{found}.subspan(at == 0 ? sizeof crc : 0), crc);
         // The start of the header describes the archive, which may have been recompressed.
         const std::size_t skipped = at == 0 ? offsetof(WordsHeader, magic) : 0;
@@ -298,13 +295,12 @@ bool has_wrong_word_index(FolderReader& reader, std::uint64_t file) {
 
 Result<std::vector<std::uint64_t>> list_word_indexes(const Folders& folders) {
     const auto folder = ANEL_TRY(open_words_folder(folders));
-    return folder.valid() ? list_numbers(folder.get(), ".anel/words2") : std::vector<std::uint64_t>{};
+    return folder.numbers();
 }
 
 Result<void> remove_word_index(const Folders& folders, std::uint64_t file) {
     const auto folder = ANEL_TRY(open_words_folder(folders));
-    if (folder.valid() && sys::unlink(folder.get(), std::to_string(file).c_str()) != 0 && errno != ENOENT)
-        return io_failure("remove " + word_index_name(file), errno);
+    ANEL_TRY(folder.remove(std::to_string(file)));
     return {};
 }
 

@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "common/files/privilege.hpp"
 #include "common/text/plural.hpp"
 #include "common/text/utc_time.hpp"
 #include "features/signing/audited_heads.hpp"
@@ -126,9 +125,7 @@ private:
         if (!tree_) tree_ = tree_of(file);
     }
 
-    static std::optional<Tree> tree_of(const HeadFile& file) {
-        return as_caller([&] { return read_tree(file.path, file.head); });
-    }
+    static std::optional<Tree> tree_of(const HeadFile& file) { return read_tree(file.path, file.head); }
 
     std::span<const HeadFile> heads_;  ///< the heads that have not been reached yet
     Origin origin_;
@@ -156,7 +153,6 @@ Result<bool> is_duplicate(const Excerpt& excerpt, const std::string& name) {
 /// Requires a consistency proof between the excerpt's last head and each head that its lines do not reach. Without one,
 /// the key's owner could have signed a different history just for this excerpt.
 void connect_heads(const std::vector<HeadFile>& heads, const PublicKey& key, ExcerptReport& report) {
-    const AsCaller caller;
     const auto& last = *std::ranges::find(heads, report.last, [](const HeadFile& file) { return file.head.last(); });
     for (const auto& file : heads) {
         const bool is_later = file.head.last() > report.last;
@@ -164,8 +160,7 @@ void connect_heads(const std::vector<HeadFile>& heads, const PublicKey& key, Exc
         const auto& older = is_later ? last : file;
         const auto& newer = is_later ? file : last;
         const auto path = file.path.string() + proof_extension;
-        std::error_code ignored;
-        const auto text = std::filesystem::is_regular_file(path, ignored) ? read_whole(path).value_or("") : "";
+        const auto text = read_plain(path).value_or("");
         const auto proof = open_consistency(text, older.head, key);
         if (proof && proof->head.size == newer.head.size && proof->head.root == newer.head.root) continue;
         report.heads.unchecked.push_back(
@@ -188,7 +183,7 @@ Result<ExcerptReport> audit_excerpt(const Excerpt& excerpt, const std::filesyste
     ExcerptReport report;
     report.files = excerpt.names.size();
     report.heads.is_of_excerpt = true;
-    const auto found = ANEL_TRY(as_caller([&] { return read_heads(heads, key, report.heads); }));
+    const auto found = ANEL_TRY(read_heads(heads, key, report.heads));
     if (found.empty()) return report;
     ExcerptAuditor auditor{found, report};
     for (std::uint64_t done = 0; const auto& name : excerpt.names) {

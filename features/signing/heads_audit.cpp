@@ -6,8 +6,8 @@
 #include <chrono>
 #include <functional>
 
-#include "common/files/env.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/io/env.hpp"
+#include "common/files/io/retry.hpp"
 #include "common/text/plural.hpp"
 #include "common/text/utc_time.hpp"
 #include "features/reading/folder_reader.hpp"
@@ -219,15 +219,18 @@ ReadResult<Bounds> bounds_up_to(FolderReader& reader, Sequence last) {
 ReadResult<HeadsReport> audit_messages(FolderReader& reader, const std::vector<HeadFile>& heads,
                                        const HeadsReport& of_heads, const Progress& progress) {
     auto bounds = ANEL_TRY(bounds_up_to(reader, heads.back().head.last()));
-    for (int attempt = 1;; ++attempt) {
-        auto report = of_heads;
+    HeadsReport report;
+    // After too many restarts, the last report stands.
+    static_cast<void>(retry_on_race([&]() -> Result<void> {
+        report = of_heads;
         HeadsAuditor{reader, bounds, report, progress}.run(heads);
-        if (report.differing.empty() || attempt == attempts_max) return report;
-        // If retention deleted a file before we reached it, restart the audit from the next file.
+        if (report.differing.empty()) return {};
         const auto now = reader.find({});
-        if (!now || now->oldest <= std::max(bounds.oldest, report.differing.front().first)) return report;
+        if (!now || now->oldest <= std::max(bounds.oldest, report.differing.front().first)) return {};
         bounds = *now;
-    }
+        return try_again("retention deleted a file before the audit reached it");
+    }));
+    return report;
 }
 
 }  // namespace
@@ -264,7 +267,7 @@ Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::
                                 const PublicKey& key, const Progress& progress) {
     HeadsReport of_heads;
     // Read the heads before opening the ledger. Otherwise, a new head could include messages that we have not seen.
-    const auto files = ANEL_TRY(as_caller([&] { return read_heads(heads, &key, of_heads); }));
+    const auto files = ANEL_TRY(read_heads(heads, &key, of_heads));
     if (files.empty()) return of_heads;
     FolderReader reader{folder};
     auto report = audit_messages(reader, files, of_heads, progress);

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "common/files/io/folder.hpp"
+#include "common/files/users/privilege.hpp"
 #include "common/text/lines.hpp"
 
 namespace anel::signing {
@@ -14,37 +16,46 @@ tl::unexpected<Error> bad_file(const std::filesystem::path& path, std::string_vi
     return failure(ErrorCode::bad_configuration, fmt::format("{}: {}", path.string(), why));
 }
 
-/// Like read_whole(), but for untrusted paths: it never blocks on a pipe.
-Result<std::string> read_plain(const std::filesystem::path& path) {
-    std::error_code error;
-    if (!std::filesystem::is_regular_file(path, error))
-        return bad_file(path, error ? error.message() : "not a regular file");
-    return read_whole(path);
+Result<void> add_heads(const Folder& folder, const std::filesystem::path& path,
+                       std::vector<std::filesystem::path>& paths) {
+    const auto names = ANEL_TRY(folder.names());
+    for (const auto& name : names) {
+        if (name.starts_with('.') || name == "lost+found") continue;
+        // Reading the file will report any error.
+        if (folder.find(name, AT_SYMLINK_NOFOLLOW).value_or(FileStatus{}).is_folder()) {
+            const auto inner = ANEL_TRY(folder.open_folder(name, O_NOFOLLOW));
+            ANEL_TRY(add_heads(inner, path / name, paths));
+        } else if (name != signer_state_name && !name.ends_with(frontier_extension) &&
+                   !name.ends_with(proof_extension)) {
+            paths.push_back(path / name);
+        }
+    }
+    return {};
 }
 
 }  // namespace
 
 Result<std::string> read_whole(const std::filesystem::path& path, std::size_t bytes_max) {
     // /dev/stdin cannot be opened if it is a socket, or a pipe that another user created.
-    auto text = path == "-" ? read_small_file(STDIN_FILENO, "-", bytes_max) : read_small_file(path, 0, bytes_max);
+    auto text = path == "-" ? read_small_file(STDIN_FILENO, "-", bytes_max) : read_callers_file(path, bytes_max);
     if (!text) text.error().code = ErrorCode::bad_configuration;
     return text;
 }
 
+Result<std::string> read_plain(const std::filesystem::path& path) {
+    const auto status = callers_file_status(path);
+    if (!status || !status->is_regular())
+        return bad_file(path, status ? "not a regular file" : reason_of(status.error()));
+    return read_whole(path);
+}
+
 Result<std::vector<std::filesystem::path>> list_heads(const std::filesystem::path& folder) {
-    std::error_code error;
-    if (std::filesystem::is_regular_file(folder, error)) return std::vector<std::filesystem::path>{folder};
+    if (callers_file_status(folder).value_or(FileStatus{}).is_regular())
+        return std::vector<std::filesystem::path>{folder};
     std::vector<std::filesystem::path> paths;
-    for (std::filesystem::recursive_directory_iterator entry{folder, error}, end; !error && entry != end;
-         entry.increment(error)) {
-        const auto name = entry->path().filename().string();
-        std::error_code ignored;  // reading the file will report the error
-        if (name.starts_with('.') || name == "lost+found") entry.disable_recursion_pending();
-        else if (name == signer_state_name || name.ends_with(frontier_extension) || name.ends_with(proof_extension))
-            continue;
-        else if (entry->is_symlink(ignored) || !entry->is_directory(ignored)) paths.push_back(entry->path());
-    }
-    if (error) return bad_file(folder, error.message());
+    const auto listed =
+        Folder::open_as_caller(folder).and_then([&](const Folder& top) { return add_heads(top, folder, paths); });
+    if (!listed) return bad_file(folder, reason_of(listed.error()));
     std::ranges::sort(paths);
     return paths;
 }

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "common/files/durable_file.hpp"
+#include "common/files/io/durable_file.hpp"
 #include "common/text/small_file.hpp"
 #include "features/signing/head.hpp"
 
@@ -21,6 +21,9 @@ inline constexpr const char* proof_extension = ".proof";
 /// Like read_small_file(), with "-" for standard input. Fails with `bad_configuration` if it is unreadable or too large.
 [[nodiscard]] Result<std::string> read_whole(const std::filesystem::path& path,
                                              std::size_t bytes_max = small_file_bytes_max);
+
+/// Like read_whole(), but for untrusted paths: it never blocks on a pipe.
+[[nodiscard]] Result<std::string> read_plain(const std::filesystem::path& path);
 
 /// Recursively lists the head files. Auditors may add heads under any name, so this includes every file except hidden
 /// files, frontiers, proofs and the signer's state. If `folder` is a file, returns just that file. Fails with

@@ -1,17 +1,14 @@
 #include "features/signing/signer.hpp"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 
-#include <cerrno>
 #include <cstring>
 #include <utility>
 
 #include "common/base/assert.hpp"
 #include "common/base/format_version.hpp"
 #include "common/base/random_number.hpp"
-#include "common/files/privilege.hpp"
-#include "common/files/state_lock.hpp"
+#include "common/files/io/state_lock.hpp"
 #include "common/text/lines.hpp"
 #include "common/text/utc_time.hpp"
 
@@ -61,11 +58,11 @@ Result<SignerState> parse_state(std::string_view text, const PublicKey& key) {
 }  // namespace
 
 Result<Signer> Signer::open(const std::filesystem::path& folder, SigningKey key) {
-    Descriptor locked{open_at(AT_FDCWD, folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    if (!locked.valid() || ::faccessat(locked.get(), ".", W_OK, AT_EACCESS) != 0) {
-        return refuse_heads(folder, std::strerror(errno));
-    }
-    if (const auto why = lock_state(locked.get(), folder, "another anel sign is using it", WithoutLocks::stop))
+    auto opened = Folder::open_as_caller(folder);
+    const auto writable = opened.and_then([](const Folder& heads) { return heads.check_access(".", W_OK); });
+    if (!writable) return refuse_heads(folder, reason_of(writable.error()));
+    auto locked = std::move(*opened);
+    if (const auto why = lock_state(locked, "another anel sign is using it", WithoutLocks::stop))
         return refuse_heads(folder, *why);
     Signer signer{folder, std::move(locked), std::move(key)};
     ANEL_TRY(signer.load());
@@ -77,7 +74,7 @@ Result<void> Signer::load() {
         return refuse_heads(folder_,
                             why + "; restore the correct file, or specify an empty folder to start a new Merkle tree");
     };
-    if (ANEL_TRY(is_named(locked_.get(), signer_state_name))) {
+    if (ANEL_TRY(locked_.has(signer_state_name))) {
         const auto text = ANEL_TRY(read_whole(folder_ / signer_state_name));
         auto state = parse_state(text, key_.public_key());
         if (!state) {
@@ -101,8 +98,8 @@ Result<void> Signer::load() {
     }
     if (!newest_) return {};
     // The previous signer may have exited before syncing its state or publishing the head.
-    if (sys::fsync(locked_.get()) != 0) return io_failure("sync " + folder_.string(), errno);
-    ANEL_TRY(replace_file(folder_ / newest_head_name, newest_->note));
+    ANEL_TRY(locked_.sync());
+    ANEL_TRY(replace_file(locked_, newest_head_name, newest_->note));
     return {};
 }
 
@@ -138,10 +135,9 @@ ReadResult<void> Signer::take(const ReadBatch& batch) {
 
 Result<void> Signer::sign() {
     if (state_.cursor.sequence == signed_cursor_.sequence) return {};
-    const AsCaller caller;
     auto head = sign_head(state_.origin, state_.tree, key_);
-    ANEL_TRY(replace_file(folder_ / signer_state_name, state_text(state_, head)));
-    ANEL_TRY(replace_file(folder_ / newest_head_name, head.note));
+    ANEL_TRY(replace_file(locked_, signer_state_name, state_text(state_, head)));
+    ANEL_TRY(replace_file(locked_, newest_head_name, head.note));
     signed_cursor_ = state_.cursor;
     newest_ = std::move(head);
     return {};
@@ -150,14 +146,14 @@ Result<void> Signer::sign() {
 // It is safe to crash during this function. The saved state still shows the range as open, so after a restart, the
 // signer calls this function again when it reads the next round.
 Result<void> Signer::end_range() {
-    const AsCaller caller;
     ANEL_TRY(sign());
     const auto month = utc_text(state_.wall_us).substr(0, std::strlen("2026-12"));
-    const bool exists = sys::make_folder(locked_.get(), month.c_str(), 0777) == 0 || errno == EEXIST;
-    if (!exists || sys::fsync(locked_.get()) != 0) return io_failure("create " + (folder_ / month).string(), errno);
-    auto path = folder_ / month / fmt::format("{:020}", newest_->last().value);
-    ANEL_TRY(replace_file(path.replace_extension(frontier_extension), hash_lines(state_.tree.frontier())));
-    ANEL_TRY(replace_file(path.replace_extension(head_extension), newest_->note));
+    ANEL_TRY(locked_.add_folder(month));
+    ANEL_TRY(locked_.sync());
+    const auto folder = ANEL_TRY(locked_.open_folder(month));
+    const auto stem = fmt::format("{:020}", newest_->last().value);
+    ANEL_TRY(replace_file(folder, stem + frontier_extension, hash_lines(state_.tree.frontier())));
+    ANEL_TRY(replace_file(folder, stem + head_extension, newest_->note));
     state_.range_bytes = 0;
     return {};
 }

@@ -59,13 +59,13 @@ public:
     [[nodiscard]] const std::optional<Head>& newest() const { return newest_; }
 
 private:
-    Signer(std::filesystem::path folder, Descriptor locked, SigningKey key)
+    Signer(std::filesystem::path folder, Folder locked, SigningKey key)
         : folder_{std::move(folder)}, locked_{std::move(locked)}, key_{std::move(key)} {}
     [[nodiscard]] Result<void> load();
     [[nodiscard]] Result<void> end_range();
 
     std::filesystem::path folder_;
-    Descriptor locked_;
+    Folder locked_;
     SigningKey key_;
     SignerState state_;
     Cursor signed_cursor_;

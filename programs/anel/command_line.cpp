@@ -9,7 +9,7 @@
 
 #include "common/cli/console.hpp"
 #include "common/cli/edit_distance.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/users/privilege.hpp"
 #include "common/text/lines.hpp"
 #include "ring/core/version.hpp"
 

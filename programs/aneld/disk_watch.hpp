@@ -10,7 +10,7 @@
 #include <mutex>
 #include <optional>
 
-#include "common/files/env.hpp"
+#include "common/files/io/env.hpp"
 
 namespace anel {
 

@@ -1,31 +1,27 @@
 #include "programs/aneld/space_check.hpp"
 
 #include <fmt/format.h>
-#include <sys/statvfs.h>
 
-#include <cerrno>
-
-#include "common/files/durable_file.hpp"
-#include "common/files/privilege.hpp"
-#include "ring/ledger/journal/spares.hpp"
+#include "common/files/io/durable_file.hpp"
+#include "ring/ledger/file_ledger.hpp"
 
 namespace anel {
 
 bool SpaceCheck::has_space() const {
     if (is_free()) return true;
     auto folders = open_folder_to_read(folder_);
-    if (folders && open_inner_folders(*folders).value_or(false)) limit_spares(*folders, 0);
+    if (folders && open_inner_folders(*folders).value_or(false)) FileLedger::remove_spares(*folders);
     return is_free();
 }
 
 bool SpaceCheck::is_free() const {
     // Check the free space with statvfs() before trying to allocate it. An allocation that fails still fills the disk
     // briefly, which could disrupt a NATS server on the same disk.
-    struct statvfs mount{};
-    if (::statvfs(reachable(folder_).c_str(), &mount) == 0 && mount.f_bavail * mount.f_frsize < bytes_) return false;
     const auto folders = open_folder_to_read(folder_);
-    const int refusal = folders ? try_free_space(folders->data.get(), bytes_) : 0;
-    return refusal != ENOSPC && refusal != EDQUOT;
+    if (!folders) return true;
+    if (const auto volume = folders->data.volume(); volume && volume->free_bytes < bytes_) return false;
+    const auto tried = try_free_space(folders->data, bytes_);
+    return tried || tried.error().code != ErrorCode::disk_full;
 }
 
 std::string SpaceCheck::warning(const Error& cause) const {

@@ -1,5 +1,5 @@
 # The ledger on the shared volume. Its modules build on each other: output (output.txt and the rotated files),
-# journal (segments, records, checkpoints, index), and the top-level API for nodes.
+# index (where each round is), journal (segments and checkpoints), and the top-level APIs for nodes and for tools.
 add_library(ring_ledger STATIC
   output/archive.cpp
   output/discarded_text.cpp
@@ -9,29 +9,33 @@ add_library(ring_ledger STATIC
   output/output_writer.cpp
   output/manifest_file.cpp
   output/removals.cpp
+  index/round_index.cpp
+  index/text_sums.cpp
   journal/checkpoint_file.cpp
   journal/untrimmed_journal.cpp
-  journal/ledger_file.cpp
-  journal/record.cpp
-  journal/round_index.cpp
   journal/segment.cpp
   journal/spares.cpp
   journal/sync_thread.cpp
-  journal/text_sums.cpp
   check_contains.cpp
   check_start.cpp
   checkpoint_thread.cpp
+  durable_rounds.cpp
   file_ledger.cpp
   foreign_text.cpp
   last_backup.cpp
   last_block.cpp
+  ledger_file.cpp
   markers.cpp
   newest_segment.cpp
   grant.cpp
   output_recovery.cpp
   register_files.cpp
   open.cpp
+  opened_ledger.cpp
   output_settings.cpp
-  read.cpp)
+  read.cpp
+  record.cpp
+  snapshot.cpp
+  snapshot_files.cpp)
 target_link_libraries(ring_ledger PRIVATE PkgConfig::xxhash PkgConfig::zstd)
 target_link_libraries(ring_ledger PUBLIC common_system)

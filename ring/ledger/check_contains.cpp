@@ -8,7 +8,8 @@
 
 #include <cerrno>
 
-#include "common/files/errors.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/io/system_calls.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
 
@@ -18,7 +19,7 @@ namespace {
 /// Returns true if the index entry for the round matches `known`. Used for rounds that are no longer in the journal.
 /// Also returns true if the index has no usable entry, because damage to old files must not stop a node.
 Result<bool> index_contains(const LedgerView& view, const Tip& known) {
-    const auto manifest = ANEL_TRY(read_manifest(view.folders.anel.get()));
+    const auto manifest = ANEL_TRY(read_manifest(view.folders.anel));
     auto index = ANEL_TRY(IndexReader::open(view.folders, manifest.with_round(known.round)));
     const auto entry = ANEL_TRY(index.first_intact(known.round, known.round));
     return !entry || (entry->last() == known.sequence && entry->wall_us == known.wall_us);
@@ -31,7 +32,7 @@ Result<bool> FileLedger::contains(const Tip& known) {
     if (newest() == nullptr) return true;
     // Nodes never delete an unsealed segment. If ours is gone and the folder still has a complete journal, someone must
     // have replaced the journal.
-    const bool has_name = newest()->status_in(folders_.journal.get()).has_value();
+    const bool has_name = newest()->status_in(folders_.journal).has_value();
     if (!has_name && !newest()->sealed() && !newest()->from_earlier_boot() && find_untrimmed_journal(view()))
         return false;
     if (known.round.value == 0) return true;
@@ -53,14 +54,13 @@ Result<void> FileLedger::check_contains(const Tip& known) {
     if (ANEL_TRY(contains(known))) return {};
     // Rule out a disk failure first: the round may have been lost before it became durable.
     for (const auto& [number, segment] : segments_) {
-        if (sys::fdatasync(segment->fd()) != 0)
-            return sync_failure(fmt::format(".anel/journal/{}", number.value), errno);
+        ANEL_TRY(segment->handle().sync_data());
     }
     return was_put_back(fmt::format("round {}, sequence {}", known.round.value, known.sequence.value));
 }
 
 Result<void> FileLedger::check_path() const {
-    const auto own = ANEL_TRY(status_of(folders_.data.get(), "the data folder"));
+    const auto own = ANEL_TRY(folders_.data.status());
     const auto named = status_at(AT_FDCWD, (folders_.path / ".").c_str());  // append "." to follow a symlink
     if (!named && errno != ENOENT && errno != ENOTDIR) return {};           // other errors are inconclusive
     if (named && named->inode == own.inode && named->device == own.device) return file_.check_name(folders_);

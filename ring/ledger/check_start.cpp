@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "common/files/errors.hpp"
+#include "common/files/data_folder/errors.hpp"
 #include "common/text/plural.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
 #include "ring/ledger/markers.hpp"
@@ -59,8 +59,8 @@ Result<void> check_files(const Folders& folders, const LedgerFile& file, const O
             fmt::format("{}/.anel was copied or restored (.anel/ledger is not the original file)", where),
             hints::adopt(folders.path, "to continue with it, "));
     }
-    const bool rotated = ANEL_TRY(is_named(folders.data.get(), rotated_name(output.newest().number))) ||
-                         ANEL_TRY(is_named(folders.data.get(), archive_name(output.newest().number)));
+    const bool rotated = ANEL_TRY(folders.data.has(rotated_name(output.newest().number))) ||
+                         ANEL_TRY(folders.data.has(archive_name(output.newest().number)));
     if (!same_file(output.identity(), output_of(file.identity(), output.newest()))) {
         if (rotated) return manifest_is_cut(folders.path);
         return modified_externally(fmt::format("{}/output.txt was replaced by another file", where),
@@ -79,13 +79,13 @@ Result<void> check_not_from_backup(const Folders& folders, const Segment& newest
 }
 
 Result<void> check_no_remains(const Folders& folders) {
-    auto replaced = ANEL_TRY(is_named(folders.data.get(), fmt::format("{}/ledger", unfinished_ledger)));
+    auto replaced = ANEL_TRY(folders.data.has(fmt::format("{}/ledger", unfinished_ledger)));
     if (replaced && !folders.anel.valid()) {
         return ledger_damaged(fmt::format("a repair of {} was interrupted", folders.path.string()),
                               hints::repair(folders.path));
     }
     for (const auto& [folder, name] : {std::pair{&folders.journal, "journal"}, {&folders.checkpoint, "checkpoint"}}) {
-        if (!folder->valid() || ANEL_TRY(list_numbers(folder->get(), name)).empty()) continue;
+        if (!folder->valid() || ANEL_TRY(folder->numbers()).empty()) continue;
         // Another node may have created the ledger since we checked.
         if (!ANEL_TRY(LedgerFile::open(folders, true))) {
             return ledger_damaged(
@@ -119,7 +119,7 @@ Result<void> check_start(const Folders& folders, const LedgerFile& file, const s
 }
 
 Result<void> check_no_rotated_files(const Folders& folders) {
-    auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
+    auto names = ANEL_TRY(folders.data.names());
     for (const auto& name : names) {
         const auto number = rotated_number(name);
         if (!number || (name != rotated_name(*number) && name != archive_name(*number))) continue;

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "common/base/thread_name.hpp"
-#include "common/files/errors.hpp"
+#include "common/files/data_folder/errors.hpp"
 #include "common/hash/crc32c.hpp"
 #include "ring/ledger/journal/spares.hpp"
 #include "ring/ledger/last_block.hpp"
@@ -173,7 +173,7 @@ Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<Chec
     // The node that created this segment may have been paused before syncing the folder. The checkpoint depends on the
     // segment, and all older segments are about to be deleted, so make its directory entry durable first.
     if (view_.file.named_segment() < mark.segment) {
-        ANEL_TRY(fsync_folder(view_.folders.journal.get(), ".anel/journal"));
+        ANEL_TRY(view_.folders.journal.sync());
     }
     ANEL_TRY(LastBlock(view_.folders, output_, mark).save());
     ANEL_TRY(write_checkpoint(view_.folders, view_.id(), {.mark = mark, .snapshot = std::move(snapshot)}));
@@ -183,8 +183,7 @@ Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<Chec
     // Another node may have been first to write a checkpoint for this round, and with another end.
     const auto newest = ANEL_TRY(view_.newest_mark());
     // A later checkpoint may not be durable yet, and until it is, ours needs its copy of the last block.
-    if (newest && newest->round > mark.round)
-        ANEL_TRY(fsync_folder(view_.folders.checkpoint.get(), ".anel/checkpoint"));
+    if (newest && newest->round > mark.round) ANEL_TRY(view_.folders.checkpoint.sync());
     ANEL_TRY(LastBlock(view_.folders, output_, newest).trim_older());
     // Only rotations leave hidden files, and finding them means listing every rotated file. Do it once per output file.
     const auto& file = walk.segment->header().output;
@@ -221,8 +220,8 @@ Result<void> CheckpointThread::store_text(const Walk& walk, const std::optional<
 }
 
 Result<void> CheckpointThread::check_folder() const {
-    auto open = ANEL_TRY(status_of(view_.folders.checkpoint.get(), ".anel/checkpoint"));
-    if (!status_if_same(view_.folders.anel.get(), "checkpoint", open.inode)) {
+    auto open = ANEL_TRY(view_.folders.checkpoint.status());
+    if (!view_.folders.anel.find_same("checkpoint", open.inode)) {
         return modified_externally(".anel/checkpoint was removed or replaced while the ring was running",
                                    hints::put_back(view_.folders.path));
     }

@@ -6,7 +6,7 @@
 // syncs the file. Finally, it writes the index and the checkpoint, and deletes obsolete files.
 #pragma once
 
-#include "ring/ledger/journal/round_index.hpp"
+#include "ring/ledger/index/round_index.hpp"
 #include "ring/ledger/journal/sync_thread.hpp"
 #include "ring/ledger/journal/untrimmed_journal.hpp"
 #include "ring/ledger/output/output_writer.hpp"

@@ -7,8 +7,8 @@
 #include <cstring>
 
 #include "common/base/assert.hpp"
-#include "common/files/errors.hpp"
-#include "common/files/fail_points.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/io/fail_points.hpp"
 #include "common/text/plural.hpp"
 #include "ring/ledger/journal/spares.hpp"
 
@@ -34,7 +34,7 @@ FileLedger::FileLedger(Folders folders, LedgerFile file, OutputWriter output, co
       rotation_{rotation} {}
 
 Result<void> FileLedger::check_names(const Segment& segment, std::uint64_t bytes) const {
-    const auto status = segment.status_in(folders_.journal.get());
+    const auto status = segment.status_in(folders_.journal);
     const std::string name = fmt::format(".anel/journal/{}", segment.number().value);
     if (!status) {
         if (view().is_trimmed(segment.number()).value_or(false)) {
@@ -109,15 +109,14 @@ Result<void> FileLedger::write_record(SegmentNumber number, RoundRecord&& record
     written_.decided = false;
     ANEL_ASSERT(written_.header.length <= record_bytes_max);
     const std::uint64_t end = before.file_offset + written_.header.length;
-    ANEL_TRY(reservation_.ensure(segment.fd(), before.file_offset, end, "record.reserve", "the journal"));
+    ANEL_TRY(reservation_.ensure(segment.handle(), before.file_offset, end, "record.reserve"));
     ANEL_TRY(output_.reserve(before.output_end, before.output_end + record.text.size()));
     // A completely written record is part of the ledger, and can no longer be rejected or replaced. Every step that can
     // run out of space must therefore come before the write.
     ANEL_TRY(segment.touch_counters());
     static constexpr std::array<std::byte, 8> zeros{};
     const BytesView pad{zeros.data(), padding(written_.header)};
-    auto done = write_all(segment.fd(), {head_, as_bytes(record.text), pad}, before.file_offset, "record.write",
-                          "a journal record");
+    auto done = segment.handle().write({head_, as_bytes(record.text), pad}, before.file_offset, "record.write");
     if (!done && done.error().code == ErrorCode::disk_full && ANEL_TRY(segment.count_records(slots)) > slots) {
         done = {};  // the record is complete anyway, because the remaining bytes already had the right values
     }
@@ -197,7 +196,7 @@ void FileLedger::checkpoint(Snapshot snapshot) {
 
 bool FileLedger::has_free_space(std::size_t bytes) {
     do {
-        if (try_free_space(folders_.journal.get(), bytes) == 0) return true;
+        if (try_free_space(folders_.journal, bytes)) return true;
     } while (remove_oldest_spare(folders_));
     return false;
 }

@@ -9,7 +9,7 @@
 #include <mutex>
 #include <optional>
 
-#include "common/files/durable_file.hpp"
+#include "common/files/io/durable_file.hpp"
 #include "ring/core/config.hpp"
 #include "ring/core/ledger.hpp"
 #include "ring/ledger/checkpoint_thread.hpp"
@@ -52,6 +52,9 @@ public:
     [[nodiscard]] static Result<std::unique_ptr<FileLedger>> open(const LedgerOptions& options);
     /// Creates a ledger without opening it. The caller must hold the folder lock.
     [[nodiscard]] static Result<void> make(Folders& folders, const LedgerOptions& options);
+
+    /// Frees the space of the journal files that are only kept for reuse.
+    static void remove_spares(const Folders& folders) { limit_spares(folders, 0); }
 
     [[nodiscard]] LedgerId id() const override { return file_.identity().id; }
     [[nodiscard]] Result<History> read(Round applied) override;

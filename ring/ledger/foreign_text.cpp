@@ -8,7 +8,7 @@
 // writer, so it can safely truncate.
 #include <utility>
 
-#include "common/files/errors.hpp"
+#include "common/files/data_folder/errors.hpp"
 #include "ring/ledger/file_ledger.hpp"
 
 namespace anel {

@@ -17,8 +17,8 @@
 #include <cerrno>
 
 #include "common/base/assert.hpp"
-#include "common/files/errors.hpp"
-#include "common/files/fail_points.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/io/fail_points.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/journal/spares.hpp"
 #include "ring/ledger/output/removals.hpp"
@@ -92,16 +92,16 @@ Result<FileLedger::PreparedSegment> FileLedger::prepare_segment() {
 }
 
 Result<FileLedger::PreparedSegment> FileLedger::prepare_new_segment() {
-    auto file = ANEL_TRY(NewFile::create(folders_.journal.get(), {.kind = "segment", .what = "a segment"}));
-    write_in_place(file.fd());
+    auto file = ANEL_TRY(NewFile::create(folders_.journal, {.kind = "segment"}));
+    file.write_in_place();
     Reservation reservation;
-    ANEL_TRY(reservation.ensure(file.fd(), 0, Segment::records_begin, "segment.reserve", "a segment"));
+    ANEL_TRY(reservation.ensure(file, 0, Segment::records_begin, "segment.reserve"));
     return PreparedSegment{.file = std::move(file), .output = std::nullopt};
 }
 
 void FileLedger::forget(const std::optional<OutputFile>& output) {
     if (output) {
-        sys::unlink(folders_.data.get(), waiting_name(*output).c_str());  // no other node knows this name
+        folders_.data.try_remove(waiting_name(*output));  // no other node knows this name
     }
 }
 
@@ -169,23 +169,23 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, SegmentHea
     const SegmentNumber number{header.number};
     const std::string name = std::to_string(number.value);
     auto* spare = std::get_if<Spare>(&prepared.file);
-    const int fd = spare != nullptr ? spare->fd.get() : std::get<NewFile>(prepared.file).fd();
+    const File& handle = spare != nullptr ? spare->handle : std::get<NewFile>(prepared.file);
     header.life = spare != nullptr ? env().random() : 0;
     const Bytes pages = Segment::first_pages(header);
     // This mirrors NewFile::publish(), but also handles spares and adds a folder sync before the link.
-    ANEL_TRY(write_all(fd, {pages}, 0, "segment.write", "a segment"));
-    if (sys::fsync(fd) != 0) return sync_failure("a segment", errno);
+    ANEL_TRY(handle.write({pages}, 0, "segment.write"));
+    ANEL_TRY(handle.sync());
     // The node that created the previous segment may have been paused before syncing the folder. Sync it now, so that a
     // power cut cannot leave the new segment without its predecessor.
-    ANEL_TRY(fsync_folder(folders_.journal.get(), ".anel/journal"));
+    ANEL_TRY(folders_.journal.sync());
     fail_points::pass("grant.before_link");
     // Do not add the segment if this node is exiting, because that would make another node's attempt to start an epoch
     // fail.
     if (is_stopping_) return epoch_must_end("this node is exiting");
-    const auto linked = link_file(fd, folders_.journal.get(), name);
+    const auto linked = folders_.journal.link(handle, name);
     if (!linked && spare != nullptr) {
         // The spare was deleted in the meantime, and a file with no remaining links cannot be linked again.
-        checkpoints_->close(std::make_shared<Descriptor>(std::move(spare->fd)));
+        checkpoints_->close(std::make_shared<File>(std::move(spare->handle)));
         auto fresh = ANEL_TRY(prepare_new_segment());
         fresh.agreed_slots = prepared.agreed_slots;
         return link_next(std::move(fresh), header);
@@ -193,13 +193,13 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, SegmentHea
     if (!linked) return tl::unexpected{linked.error()};
     if (!*linked) return epoch_must_end("another node created segment {} first", name);
     fail_points::pass("grant.linked");
-    ANEL_TRY(fsync_folder(folders_.journal.get(), ".anel/journal"));
+    ANEL_TRY(folders_.journal.sync());
     // If this node was paused for a long time, other nodes may already have created and deleted a segment with this
     // number. In that case the new segment is invalid.
     if (ANEL_TRY(view().is_trimmed(number))) {
         // Recovery needs this segment until the checkpoint that covers it is durable, and its writer may have died.
-        ANEL_TRY(fsync_folder(folders_.checkpoint.get(), ".anel/checkpoint"));
-        sys::unlink(folders_.journal.get(), name.c_str());
+        ANEL_TRY(folders_.checkpoint.sync());
+        folders_.journal.try_remove(name);
         return epoch_must_end("the journal up to segment {} has already been trimmed", name);
     }
     if (spare != nullptr) remove_spare(folders_, spare->name);

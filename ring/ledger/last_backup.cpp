@@ -4,14 +4,14 @@
 #include <fmt/format.h>
 #include <sstream>
 
-#include "common/files/durable_file.hpp"
+#include "common/files/io/durable_file.hpp"
 #include "common/text/lines.hpp"
 
 namespace anel {
 
 Result<void> write_backup_time(const Folders& folders, const char* name, std::chrono::sys_seconds time,
                                const std::optional<IndexEntry>& last) {
-    auto file = ANEL_TRY(NewFile::create(folders.anel.get(), {.kind = name, .what = fmt::format(".anel/{}", name)}));
+    auto file = ANEL_TRY(NewFile::create(folders.anel, {.kind = name}));
     ANEL_TRY(file.append({as_bytes(fmt::format("{}\n", time.time_since_epoch().count()))}));
     if (last) {
         ANEL_TRY(
@@ -23,10 +23,10 @@ Result<void> write_backup_time(const Folders& folders, const char* name, std::ch
 }
 
 std::optional<IndexEntry> read_backup_end(const Folders& folders) {
-    const auto file = open_existing(folders.anel.get(), last_backup_file, O_RDONLY | O_NONBLOCK);
+    const auto file = folders.anel.open_file(last_backup_file, O_RDONLY | O_NONBLOCK);
     if (!file || !file->valid()) return std::nullopt;
     Bytes text(256);
-    text.resize(read_at(file->get(), text, 0, last_backup_file).value_or(0));
+    text.resize(file->read(text, 0).value_or(0));
     std::istringstream fields{std::string{as_text(text)}};
     std::string time;
     IndexEntry last;
@@ -36,10 +36,10 @@ std::optional<IndexEntry> read_backup_end(const Folders& folders) {
 }
 
 std::optional<std::chrono::sys_seconds> read_backup_time(const Folders& folders, const char* name) {
-    const auto file = open_existing(folders.anel.get(), name, O_RDONLY | O_NONBLOCK);
+    const auto file = folders.anel.open_file(name, O_RDONLY | O_NONBLOCK);
     if (!file || !file->valid()) return std::nullopt;
     Bytes line(18);  // read at most 18 digits, so that the value fits in an int64
-    line.resize(read_at(file->get(), line, 0, name).value_or(0));
+    line.resize(file->read(line, 0).value_or(0));
     auto text = as_text(line);
     const auto seconds = parse_number(take_until('\n', text));
     if (!seconds) return std::nullopt;

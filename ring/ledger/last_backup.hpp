@@ -5,8 +5,8 @@
 #include <chrono>
 #include <optional>
 
-#include "common/files/folder.hpp"
-#include "ring/ledger/journal/round_index.hpp"
+#include "common/files/data_folder/folders.hpp"
+#include "ring/ledger/index/round_index.hpp"
 
 namespace anel {
 

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "common/files/durable_file.hpp"
+#include "common/files/io/durable_file.hpp"
 #include "common/hash/xxh3.hpp"
 #include "ring/ledger/output/text_state.hpp"
 #include "ring/ledger/output/unreadable.hpp"
@@ -18,8 +18,9 @@ constexpr const char* tail_folder = "tail";
 
 }  // namespace
 
-LastBlock::LastBlock(const Folders& folders, OutputWriter& output, const std::optional<CheckpointMark>& mark)
-    : folders_{folders}, output_{output} {
+LastBlockReader::LastBlockReader(const Folders& folders, const OutputReader& output,
+                                 const std::optional<CheckpointMark>& mark)
+    : folders_{folders}, reader_{output} {
     if (!mark) return;
     hashed_from_ = begin_ = end_ = mark->output_end;
     if (mark->tail_hash == 0 || end_ == 0) return;  // the checkpoint has synced a file that was already complete
@@ -31,46 +32,66 @@ LastBlock::LastBlock(const Folders& folders, OutputWriter& output, const std::op
     hash_ = mark->tail_hash;
 }
 
-Result<Bytes> LastBlock::read(std::uint64_t begin, std::uint64_t end) const {
+Result<Bytes> LastBlockReader::read(std::uint64_t begin, std::uint64_t end) const {
     Bytes bytes(end - begin);
-    bytes.resize(ANEL_TRY(if_unreadable(output_.read(bytes, begin), std::size_t{0})));
+    bytes.resize(ANEL_TRY(if_unreadable(reader_.read(bytes, begin), std::size_t{0})));
     return bytes;
 }
 
-Result<bool> LastBlock::is_intact(BytesView block) const {
+Result<bool> LastBlockReader::is_intact(BytesView block) const {
     auto tail = ANEL_TRY(read(hashed_from_, begin_));
     tail.insert(tail.end(), block.begin(), block.end());
     return XXH3_64bits(tail.data(), tail.size()) == hash_;
 }
 
-Result<std::optional<Bytes>> LastBlock::load() const {
+Result<std::optional<Bytes>> LastBlockReader::load() const {
     const auto name = fmt::format("{}/{}", tail_folder, end_);
-    const auto file = ANEL_TRY(open_existing(folders_.anel.get(), name, O_RDONLY));
+    const auto file = ANEL_TRY(folders_.anel.open_file(name));
     if (!file.valid()) return std::nullopt;
     Bytes block(end_ - begin_);
-    block.resize(read_at(file.get(), block, 0, name).value_or(0));
+    block.resize(file.read(block, 0).value_or(0));
     if (!ANEL_TRY(is_intact(block))) return std::nullopt;
     return block;
+}
+
+Result<std::optional<Bytes>> LastBlockReader::replacement_for(BytesView found, OutputFormat format) const {
+    auto block = ANEL_TRY(load());
+    if (!block || ANEL_TRY(reader_.size()) < end_ || ANEL_TRY(reader_.is_removed(ByteRange{begin_, end_})))
+        return std::nullopt;
+    // A failed write leaves zeros, or whatever the disk had in that place. Unlike an edit, it also destroys the start of
+    // the round after the checkpoint.
+    if (classify_text(found, as_text(*block)) == TextState::foreign) {
+        const auto next = ANEL_TRY(read(end_, end_ + 1));
+        if (next.empty() || (next[0] != std::byte{0} && ANEL_TRY(reader_.has_torn_round_at(end_, format))))
+            return std::nullopt;
+    }
+    return block;
+}
+
+Result<bool> LastBlockReader::is_lost(OutputFormat format) const {
+    if (begin_ == end_) return false;
+    const auto found = ANEL_TRY(read(begin_, end_));
+    return !ANEL_TRY(is_intact(found)) && ANEL_TRY(replacement_for(found, format));
 }
 
 Result<void> LastBlock::save() {
     if (begin_ == end_ || ANEL_TRY(load())) return {};
     const auto block = ANEL_TRY(read(begin_, end_));
     if (!ANEL_TRY(is_intact(block))) return {};
-    auto folder = ANEL_TRY(open_existing(folders_.anel.get(), tail_folder, O_RDONLY | O_DIRECTORY));
-    if (!folder.valid()) folder = ANEL_TRY(make_folder(folders_, folders_.anel.get(), tail_folder));
-    auto copy = ANEL_TRY(NewFile::create(folder.get(), {.kind = "tail", .what = ".anel/tail"}));
+    auto folder = ANEL_TRY(folders_.anel.open_folder(tail_folder));
+    if (!folder.valid()) folder = ANEL_TRY(make_folder(folders_, folders_.anel, tail_folder));
+    auto copy = ANEL_TRY(NewFile::create(folder, {.kind = "tail"}));
     ANEL_TRY(copy.append({block}));
     // The bytes before an offset never change, so whichever node comes last writes the same file.
     return copy.replace(std::to_string(end_));
 }
 
 Result<void> LastBlock::trim_older() {
-    const auto folder = ANEL_TRY(open_existing(folders_.anel.get(), tail_folder, O_RDONLY | O_DIRECTORY));
+    const auto folder = ANEL_TRY(folders_.anel.open_folder(tail_folder));
     if (!folder.valid()) return {};
-    const auto ends = ANEL_TRY(list_numbers(folder.get(), ".anel/tail"));
+    const auto ends = ANEL_TRY(folder.numbers());
     for (const auto end : ends) {
-        if (end < end_) ANEL_TRY(remove_file(folder.get(), std::to_string(end), ".anel/tail"));
+        if (end < end_) ANEL_TRY(folder.remove(std::to_string(end)));
     }
     return {};
 }
@@ -79,18 +100,9 @@ Result<bool> LastBlock::restore_if_lost(OutputFormat format) {
     if (begin_ == end_) return false;
     const auto found = ANEL_TRY(read(begin_, end_));
     if (ANEL_TRY(is_intact(found))) return true;
-    const auto block = ANEL_TRY(load());
-    if (!block || ANEL_TRY(output_.size()) < end_ || ANEL_TRY(output_.is_removed(ByteRange{begin_, end_})))
-        return false;
-    // A failed write leaves zeros, or whatever the disk had in that place. Unlike an edit, it also destroys the start of
-    // the round after the checkpoint.
-    if (classify_text(found, as_text(*block)) == TextState::foreign) {
-        const auto next = ANEL_TRY(read(end_, end_ + 1));
-        if (next.empty() || (next[0] != std::byte{0} && ANEL_TRY(output_.has_torn_round_at(end_, format))))
-            return false;
-    }
-    ANEL_TRY(output_.write(as_text(*block), begin_));
-    return true;
+    const auto block = ANEL_TRY(replacement_for(found, format));
+    if (block) ANEL_TRY(output_.write(as_text(*block), begin_));
+    return block.has_value();
 }
 
 Result<bool> LastBlock::is_stored() const {

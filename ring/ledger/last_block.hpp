@@ -12,19 +12,46 @@
 
 namespace anel {
 
-/// All functions can fail like those of OutputWriter.
-class LastBlock {
+/// All functions can fail like those of OutputReader.
+class LastBlockReader {
 public:
     /// Without a checkpoint, the block is empty.
-    LastBlock(const Folders& folders, OutputWriter& output, const std::optional<CheckpointMark>& mark);
-
+    LastBlockReader(const Folders& folders, const OutputReader& output, const std::optional<CheckpointMark>& mark);
     /// Returns the output offset at which the block begins.
     [[nodiscard]] std::uint64_t begin() const { return begin_; }
+    /// Whether LastBlock::restore_if_lost() would rewrite the block.
+    [[nodiscard]] Result<bool> is_lost(OutputFormat format) const;
+
+protected:
+    /// Returns the bytes that the output has in this range, or none if they cannot be read.
+    [[nodiscard]] Result<Bytes> read(std::uint64_t begin, std::uint64_t end) const;
+    /// Whether the checkpoint's tail hash confirms these bytes.
+    [[nodiscard]] Result<bool> is_intact(BytesView block) const;
+    /// Returns the saved copy, if it is intact.
+    [[nodiscard]] Result<std::optional<Bytes>> load() const;
+    /// Returns the saved copy if a failed write has left `found` in its place, but not after an edit.
+    [[nodiscard]] Result<std::optional<Bytes>> replacement_for(BytesView found, OutputFormat format) const;
+
+    const Folders& folders_;
+    const OutputReader& reader_;
+    std::uint64_t hashed_from_ = 0;  ///< where the tail hash begins
+    std::uint64_t begin_ = 0;
+    std::uint64_t end_ = 0;
+    std::uint64_t hash_ = 0;
+};
+
+/// All functions can fail like those of OutputWriter.
+class LastBlock : public LastBlockReader {
+public:
+    LastBlock(const Folders& folders, OutputWriter& output, const std::optional<CheckpointMark>& mark)
+        : LastBlockReader{folders, output, mark}, output_{output} {}
+
     /// Makes a durable copy of the block, unless there is one or the output no longer has it. May fail with `disk_full`.
     /// Also fails like make_folder().
     [[nodiscard]] Result<void> save();
     /// Deletes the copies that belong to earlier checkpoints.
     [[nodiscard]] Result<void> trim_older();
+
     /// Rewrites the block from its copy if a failed write has destroyed it, but leaves an edit for the caller to report.
     /// Returns true if the output now matches the checkpoint's tail hash.
     [[nodiscard]] Result<bool> restore_if_lost(OutputFormat format);
@@ -35,19 +62,7 @@ public:
     [[nodiscard]] Result<void> drop_output_cache();
 
 private:
-    /// Returns the bytes that the output has in this range, or none if they cannot be read.
-    [[nodiscard]] Result<Bytes> read(std::uint64_t begin, std::uint64_t end) const;
-    /// Whether the checkpoint's tail hash confirms these bytes.
-    [[nodiscard]] Result<bool> is_intact(BytesView block) const;
-    /// Returns the saved copy, if it is intact.
-    [[nodiscard]] Result<std::optional<Bytes>> load() const;
-
-    const Folders& folders_;
     OutputWriter& output_;
-    std::uint64_t hashed_from_ = 0;  ///< where the tail hash begins
-    std::uint64_t begin_ = 0;
-    std::uint64_t end_ = 0;
-    std::uint64_t hash_ = 0;
 };
 
 }  // namespace anel

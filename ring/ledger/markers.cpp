@@ -5,12 +5,12 @@
 
 #include <cerrno>
 
-#include "common/files/durable_file.hpp"
+#include "common/files/io/durable_file.hpp"
 
 namespace anel {
 namespace {
 
-const Descriptor& folder_with(const Folders& folders, Marker marker) {
+const Folder& folder_with(const Folders& folders, Marker marker) {
     return marker == Marker::unfinished ? folders.data : folders.anel;
 }
 
@@ -33,31 +33,28 @@ const char* name_of(Marker marker) {
 Result<bool> has_marker(const Folders& folders, Marker marker) {
     const auto& folder = folder_with(folders, marker);
     if (!folder.valid()) return false;
-    return is_named(folder.get(), name_of(marker));
+    return folder.has(name_of(marker));
 }
 
 Result<void> put_marker(const Folders& folders, Marker marker, std::string_view text) {
     if (ANEL_TRY(has_marker(folders, marker))) return {};
-    const int folder = folder_with(folders, marker).get();
-    ANEL_TRY(create_file(folder, name_of(marker), {.kind = "marker", .what = name_of(marker)}, {as_bytes(text)}));
+    const auto& folder = folder_with(folders, marker);
+    ANEL_TRY(create_file(folder, name_of(marker), {.kind = "marker", .name = name_of(marker)}, {as_bytes(text)}));
     return {};
 }
 
 Result<void> remove_marker(const Folders& folders, Marker marker) {
     if (!ANEL_TRY(has_marker(folders, marker))) return {};
-    const int folder = folder_with(folders, marker).get();
-    if (sys::unlink(folder, name_of(marker)) != 0) {
-        const int error = errno;
-        return io_failure(fmt::format("remove the file {} in {}", name_of(marker), folders.path.string()), error);
-    }
-    return fsync_folder(folder, name_of(marker));
+    const auto& folder = folder_with(folders, marker);
+    ANEL_TRY(folder.remove(name_of(marker)));
+    return folder.sync();
 }
 
 Result<bool> marker_has_text(const Folders& folders, Marker marker, std::string_view text) {
     if (!ANEL_TRY(has_marker(folders, marker))) return false;
-    const auto file = ANEL_TRY(open_existing(folder_with(folders, marker).get(), name_of(marker), O_RDONLY));
+    const auto file = ANEL_TRY(folder_with(folders, marker).open_file(name_of(marker)));
     Bytes there(text.size() + 1);
-    there.resize(ANEL_TRY(read_at(file.get(), there, 0, name_of(marker))));
+    there.resize(ANEL_TRY(file.read(there, 0)));
     return as_text(there) == text;
 }
 

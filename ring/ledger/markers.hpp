@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/files/folder.hpp"
+#include "common/files/data_folder/folders.hpp"
 
 namespace anel {
 

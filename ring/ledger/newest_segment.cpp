@@ -1,6 +1,7 @@
 // Finds the newest segment, no matter how long this node was paused or how many segments were trimmed in the meantime.
 #include <limits>
 
+#include "common/files/io/retry.hpp"
 #include "ring/ledger/file_ledger.hpp"
 
 namespace anel {
@@ -55,7 +56,7 @@ Result<void> FileLedger::walk_segments() {
             ANEL_TRY(switch_to(std::move(next), false));
             continue;
         }
-        if (newest()->status_in(folders_.journal.get()) && !ANEL_TRY(view().is_trimmed(newest()->number()))) {
+        if (newest()->status_in(folders_.journal) && !ANEL_TRY(view().is_trimmed(newest()->number()))) {
             return named > newest()->number() ? missing_segment(folders_, named) : Result<void>{};
         }
         break;  // our segment has been trimmed, or is about to be
@@ -64,15 +65,15 @@ Result<void> FileLedger::walk_segments() {
 }
 
 Result<void> FileLedger::find_newest() {
-    for (int attempt = 0; attempt < attempts_max; ++attempt) {
+    return retry_on_race([&]() -> Result<void> {
         auto untrimmed = ANEL_TRY(find_untrimmed_journal(view()));
         if (untrimmed.newest.value == 0) {
             return newest() != nullptr ? missing_segment(folders_, newest()->number()) : Result<void>{};
         }
         auto segment = ANEL_TRY(view().open_segment(untrimmed.newest, Access::write));
         if (segment) return switch_to(std::move(segment), false);
-    }
-    return failure(ErrorCode::io_failed, "the journal changes faster than it can be listed");
+        return try_again("the newest segment was trimmed before it could be opened");
+    });
 }
 
 Result<void> FileLedger::enter_output(const Segment& segment) {
@@ -97,7 +98,7 @@ Result<void> FileLedger::switch_to(std::unique_ptr<Segment> segment, bool made_h
     }
     // Open a separate descriptor for the sync thread as early as possible.
     auto own = ANEL_TRY(view().open_segment(number, Access::write));
-    if (!own || !segment->status_in(folders_.journal.get())) {
+    if (!own || !segment->status_in(folders_.journal)) {
         keep_segments(0);  // the segment was trimmed after we first opened it
         return find_newest();
     }
@@ -116,7 +117,7 @@ Result<void> FileLedger::switch_to(std::unique_ptr<Segment> segment, bool made_h
     for (auto& forgotten : sync_->forget_before(*segment)) {
         if (!is_starting()) checkpoints_->close(std::move(forgotten));
     }
-    reservation_ = Reservation{Reservation::FileSize::grows};
+    reservation_ = Reservation{File::Size::grows};
     segments_.emplace(number, std::move(segment));
     keep_segments(2);
     return {};

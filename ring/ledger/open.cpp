@@ -1,10 +1,10 @@
 // Opens or creates the ledger in a data folder, and validates it.
 #include <fmt/format.h>
 
-#include "common/files/errors.hpp"
-#include "common/files/folder_errors.hpp"
-#include "common/files/folder_lock.hpp"
-#include "common/files/permissions.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/data_folder/folder_errors.hpp"
+#include "common/files/data_folder/folder_lock.hpp"
+#include "common/files/users/permissions.hpp"
 #include "common/text/plural.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/file_ledger.hpp"
@@ -36,10 +36,12 @@ Result<void> inspect_output(const Folders& folders, bool adopt, LedgerIdentity& 
 /// Keeps other users out of a new ledger's `.anel`, unless they may read its output. A umask is not enough, because the
 /// folder may exist already, and a default ACL overrides the umask.
 Result<void> close_inner_folder(const Folders& folders) {
-    struct stat status{};
-    if (::fstat(folders.anel.get(), &status) != 0) return io_failure("stat .anel", errno);
-    if ((status.st_mode & S_IRWXO) == 0 || may_others_read(folders.path)) return {};
-    if (::fchmod(folders.anel.get(), status.st_mode & ALLPERMS & ~mode_t{S_IRWXO}) == 0) return {};
+    const auto is_open = [&] {
+        return folders.anel.status().map([](auto status) { return (status.mode & S_IRWXO) != 0; });
+    };
+    if (!ANEL_TRY(is_open()) || may_others_read(folders.path)) return {};
+    folders.anel.restrict_to(S_IRWXG);
+    if (!ANEL_TRY(is_open())) return {};
     return unusable(fmt::format("other users could read {}, and this user cannot change that",
                                 (folders.path / ledger_folder).string()),
                     "run chmod o-rwx on it as its owner");
@@ -105,19 +107,18 @@ Result<void> FileLedger::make(Folders& folders, const LedgerOptions& options) {
 
 Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& options) {
     auto folders = ANEL_TRY(open_data_folder(options.folder, options.file_system));
-    ANEL_TRY(share_folder_lock(folders.data.get(), folders));
+    ANEL_TRY(share_folder_lock(folders.data, folders));
     // Check this first, so that we never create a ledger in a partly restored or migrated folder.
     ANEL_TRY(check_not_closed(folders));
     const auto explained = [&](Error error) { return as_of_folder(folders, std::move(error)); };
     auto file = ANEL_TRY(open_or_make_ledger(folders, options).map_error(explained));
-    ANEL_TRY(share_folder_lock(file.fd(), folders));
+    ANEL_TRY(share_folder_lock(file.handle(), folders));
     ANEL_TRY(check_inner_folders(folders));
     if (!options.replica_of) ANEL_TRY(check_is_no_replica(folders));
     ANEL_TRY(void_unfinished_ledger(folders));
     // The node that created these directory entries may have died before syncing them.
-    for (const int folder : {folders.data.get(), folders.anel.get()}) {
-        ANEL_TRY(fsync_folder(folder, "the data folder"));
-    }
+    ANEL_TRY(folders.data.sync());
+    ANEL_TRY(folders.anel.sync());
     const auto mark = ANEL_TRY(newest_mark(folders, file.identity().id).map_error(explained));
     auto output = ANEL_TRY(OutputWriter::open(folders).map_error(explained));
     if (!output) return output_is_missing(folders);

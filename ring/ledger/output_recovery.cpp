@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/files/errors.hpp"
+#include "common/files/data_folder/errors.hpp"
 #include "common/text/plural.hpp"
 #include "ring/ledger/journal/spares.hpp"
 #include "ring/ledger/last_block.hpp"

@@ -4,10 +4,9 @@
 
 #include <array>
 
-#include "common/files/durable_file.hpp"
-#include "common/files/errors.hpp"
-#include "common/files/file_header.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/data_folder/file_header.hpp"
+#include "common/files/io/durable_file.hpp"
 
 namespace anel {
 namespace {
@@ -47,10 +46,10 @@ OutputRotation OutputSettings::rotation_in_force() const {
 }
 
 Result<OutputSettings> read_settings(const Folders& folders) {
-    const auto fd = ANEL_TRY(open_existing(folders.anel.get(), settings_name, O_RDONLY | O_NONBLOCK));
-    if (!fd.valid()) return OutputSettings{};
+    const auto handle = ANEL_TRY(folders.anel.open_file(settings_name, O_RDONLY | O_NONBLOCK));
+    if (!handle.valid()) return OutputSettings{};
     const auto what = (folders.path / settings_path).string();
-    const auto file = ANEL_TRY(read_header<SettingsFile>(fd.get(), 0, what));
+    const auto file = ANEL_TRY(read_header<SettingsFile>(handle, 0));
     if (file.magic == settings_magic) ANEL_TRY(check_not_newer(file.version, settings_and_checkpoint_version, what));
     if (file.magic != settings_magic || file.version != settings_and_checkpoint_version ||
         file.crc != crc_of_header(file) || file.settings.compress > Compress::zstd) {
@@ -72,24 +71,21 @@ Result<OutputRotation> read_rotation(const Folders& folders) {
 
 Result<void> seed_settings(const Folders& folders, const OutputSettings& settings) {
     const auto file = file_with(settings);
-    ANEL_TRY(create_file(folders.anel.get(), settings_name, {.kind = settings_name, .what = settings_path},
-                         {bytes_of(file)}));
+    ANEL_TRY(create_file(folders.anel, settings_name, {.kind = settings_name}, {bytes_of(file)}));
     return {};
 }
 
 Result<void> replace_settings(const Folders& folders, const OutputSettings& settings) {
-    const auto ledger = ANEL_TRY(open_existing(folders.anel.get(), "ledger", O_RDONLY));
-    auto fresh = ANEL_TRY(
-        NewFile::create_like(ledger.get(), folders.anel.get(), {.kind = settings_name, .what = settings_path}));
+    const auto ledger = ANEL_TRY(folders.anel.open_file("ledger"));
+    auto fresh = ANEL_TRY(NewFile::create_like(ledger, folders.anel, {.kind = settings_name}));
     const auto file = file_with(settings);
     ANEL_TRY(fresh.append({bytes_of(file)}));
     return fresh.replace(settings_name);
 }
 
 Result<void> copy_settings(const Folders& from, const Folders& to) {
-    const auto fd = ANEL_TRY(open_existing(from.anel.get(), settings_name, O_RDONLY | O_NONBLOCK));
-    const PermissionsFor writing{to.path};
-    return fd.valid() ? copy_whole(fd.get(), to.anel.get(), settings_name) : Result<void>{};
+    const auto handle = ANEL_TRY(from.anel.open_file(settings_name, O_RDONLY | O_NONBLOCK));
+    return handle.valid() ? copy_whole(handle, to.anel, settings_name) : Result<void>{};
 }
 
 }  // namespace anel

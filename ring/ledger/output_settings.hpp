@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "common/files/folder.hpp"
+#include "common/files/data_folder/folders.hpp"
 #include "common/protocol/format.hpp"
 #include "ring/core/output_rotation.hpp"
 

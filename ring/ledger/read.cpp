@@ -4,7 +4,8 @@
 #include <algorithm>
 
 #include "common/base/assert.hpp"
-#include "common/files/errors.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/io/retry.hpp"
 #include "ring/ledger/file_ledger.hpp"
 
 namespace anel {
@@ -19,40 +20,45 @@ tl::unexpected<Error> FileLedger::lost_after(Round round) const {
 }
 
 Result<History> FileLedger::read(Round applied) {
-    for (int attempt = 0; attempt < attempts_max; ++attempt) {
-        History history;
-        ANEL_TRY(go_to_newest());
-        if (newest() == nullptr) return history;
-        Round from = applied;
-        // A starting node uses the checkpoint even if the journal is complete, because that is faster.
-        auto lowest = applied.value == 0 ? std::nullopt : ANEL_TRY(segment_after(applied));
-        if (!lowest) {
-            auto checkpoint = ANEL_TRY(newest_checkpoint(folders_, id()));
-            if (checkpoint && checkpoint->mark.round > applied) {
-                from = checkpoint->mark.round;
-                lowest = checkpoint->mark.segment;
-                history.snapshot = std::move(checkpoint->snapshot);
-            } else if (applied.value == 0) {
-                lowest = SegmentNumber{1};
-            } else if (checkpoint && checkpoint->mark.segment > newest()->number()) {
-                continue;  // empty segments were added after we called go_to_newest()
-            } else {
-                return lost_after(applied);
-            }
-        }
-        if (*lowest > newest()->number()) {
-            continue;  // the ring moved to a newer segment while this node was paused
-        }
-        const auto oldest = ANEL_TRY(view().newest_mark()).value_or(CheckpointMark{}).segment;
-        history.has_many_segments = newest()->number().value >= oldest.value + many_segments;
-        if (ANEL_TRY(read_rounds(from, *lowest, history))) return history;
-        // A segment has disappeared. That is normal if a newer checkpoint made it obsolete, but otherwise data was
-        // lost.
-        if (!ANEL_TRY(view().is_trimmed(*lowest))) return lost_after(from);
-    }
-    // It is very unlikely that a new checkpoint interrupted every attempt. Assume instead that the newest checkpoint
+    // It is very unlikely that a new checkpoint interrupts every attempt. Assume instead that the newest checkpoint
     // has a valid header but a corrupt session table.
-    return checkpoint_is_damaged(folders_);
+    const auto give_up = [this](const Error&) { return checkpoint_is_damaged(folders_); };
+    return retry_on_race(
+        [&]() -> Result<History> {
+            History history;
+            ANEL_TRY(go_to_newest());
+            if (newest() == nullptr) return history;
+            Round from = applied;
+            // A starting node uses the checkpoint even if the journal is complete, because that is faster.
+            auto lowest = applied.value == 0 ? std::nullopt : ANEL_TRY(segment_after(applied));
+            if (!lowest) {
+                auto checkpoint = ANEL_TRY(newest_checkpoint(folders_, id()));
+                if (checkpoint && checkpoint->mark.round > applied) {
+                    from = checkpoint->mark.round;
+                    lowest = checkpoint->mark.segment;
+                    history.snapshot = std::move(checkpoint->snapshot);
+                } else if (applied.value == 0) {
+                    lowest = SegmentNumber{1};
+                } else if (checkpoint && checkpoint->mark.segment > newest()->number()) {
+                    return try_again(
+                        "the journal changed during the read");  // empty segments were added after we called go_to_newest()
+                } else {
+                    return lost_after(applied);
+                }
+            }
+            if (*lowest > newest()->number()) {
+                return try_again(
+                    "the journal changed during the read");  // the ring moved to a newer segment while this node was paused
+            }
+            const auto oldest = ANEL_TRY(view().newest_mark()).value_or(CheckpointMark{}).segment;
+            history.has_many_segments = newest()->number().value >= oldest.value + many_segments;
+            if (ANEL_TRY(read_rounds(from, *lowest, history))) return history;
+            // A segment has disappeared. That is normal if a newer checkpoint made it obsolete, but otherwise data was
+            // lost.
+            if (!ANEL_TRY(view().is_trimmed(*lowest))) return lost_after(from);
+            return try_again("the journal changed during the read");
+        },
+        give_up);
 }
 
 Result<std::optional<SegmentNumber>> FileLedger::segment_after(Round applied) {

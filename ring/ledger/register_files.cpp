@@ -13,11 +13,11 @@
 #include <cstring>
 #include <map>
 
-#include "common/files/durable_file.hpp"
-#include "common/files/errors.hpp"
-#include "common/files/file_lock.hpp"
-#include "common/files/files.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/io/durable_file.hpp"
+#include "common/files/io/file_lock.hpp"
+#include "common/files/users/permission_scope.hpp"
+#include "common/files/users/privilege.hpp"
 #include "common/reading/cursor.hpp"
 #include "common/text/lines.hpp"
 
@@ -35,41 +35,39 @@ constexpr off_t beat_bytes_max = 4096;
 std::string left_line(Incarnation incarnation) { return fmt::format("left {:016x}\n", incarnation.value); }
 
 /// Whether a node holds the lock. Only write locks count, so a process with read-only access cannot pose as a node.
-bool is_locked(int fd) { return is_write_locked(fd, whole_file); }
+bool is_locked(const File& entry) { return is_write_locked(entry, whole_file); }
 
-/// Opens a node's entry. Returns an invalid descriptor if there is none.
-Descriptor open_entry(int folder, NodeId node) {
-    return Descriptor{
-        ::openat(folder, std::to_string(node.value).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+/// Returns an invalid handle and sets errno if the entry cannot be opened. It does not wait for a free descriptor.
+File open_entry(const Folder& folder, NodeId node) {
+    const auto name = std::to_string(node.value);
+    Descriptor entry{::openat(folder.fd(), name.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+    return entry.valid() ? File{std::move(entry), folder.path_of(name)} : File{};
 }
 
-Descriptor open_register(const std::filesystem::path& folder) {
-    if (!enter_data_folder(folder)) return {};
-    return Descriptor{
-        open_guarded(AT_FDCWD, (folder / ".anel" / "nodes").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0)};
+Folder open_register(const std::filesystem::path& folder) {
+    return enter_data_folder(folder) ? Folder::open(folder / ".anel" / "nodes").value_or(Folder{}) : Folder{};
 }
 
-bool has_name(int file, int folder, const std::string& name) {
-    const auto status = status_at(file, "");
-    return status && status_if_same(folder, name.c_str(), status->inode);
+bool has_name(const File& file, const Folder& folder, const std::string& name) {
+    const auto status = file.status();
+    return status && folder.find_same(name, status->inode);
 }
 
 /// Locks the entry for a node id. Any process could block an unused id by read-locking its entry, so in that case the
-/// entry is replaced with a new file. Returns an invalid descriptor if another process holds the id or is acquiring it.
-Result<Descriptor> lock_entry(Descriptor file, int folder, const std::string& name) {
-    const auto lock = lock_range(file.get(), LockKind::exclusive, whole_file);
-    if (lock == Lock::taken && has_name(file.get(), folder, name)) return file;
-    if (lock != Lock::busy || is_locked(file.get())) return Descriptor{};
-    const auto anel = ANEL_TRY(open_existing(folder, "..", O_RDONLY | O_DIRECTORY));
-    const auto alone = ANEL_TRY(lock_out_other_writers(anel.get()));
+/// entry is replaced with a new file. Returns an invalid handle if another process holds the id or is acquiring it.
+Result<File> lock_entry(File file, const Folder& folder, const std::string& name) {
+    const auto lock = lock_range(file, LockKind::exclusive, whole_file);
+    if (lock == Lock::taken && has_name(file, folder, name)) return file;
+    if (lock != Lock::busy || is_locked(file)) return File{};
+    const auto anel = ANEL_TRY(folder.open_folder(".."));
+    const auto alone = ANEL_TRY(lock_out_other_writers(anel));
     // The other process may release its read lock at any time. Take our own, so that no node can claim the old file
     // while we replace it.
-    if (lock_range(file.get(), LockKind::shared, whole_file) != Lock::taken || !has_name(file.get(), folder, name))
-        return Descriptor{};
+    if (lock_range(file, LockKind::shared, whole_file) != Lock::taken || !has_name(file, folder, name)) return File{};
     // Lock the new file before other processes can open it, so that they cannot read-lock it first.
-    auto fresh = ANEL_TRY(NewFile::create(folder, {.kind = "node", .what = ".anel/nodes/" + name, .mode = 0600}));
-    if (lock_range(fresh.fd(), LockKind::exclusive, whole_file) != Lock::taken) return Descriptor{};
-    ::fchmod(fresh.fd(), ANEL_TRY(status_of(file.get(), name)).permissions);
+    auto fresh = ANEL_TRY(NewFile::create(folder, {.kind = "node", .name = name, .mode = 0600}));
+    if (lock_range(fresh, LockKind::exclusive, whole_file) != Lock::taken) return File{};
+    ::fchmod(fresh.fd(), ANEL_TRY(file.status()).permissions());
     ANEL_TRY(fresh.replace(name));
     return fresh.release();
 }
@@ -79,16 +77,21 @@ tl::unexpected<Error> cannot_use(const std::string& path, int error) {
                    fmt::format("{}: {}; a node needs read and write access", path, std::strerror(error)));
 }
 
+Result<File> open_to_write(const Folder& folder, const std::string& name) {
+    auto file = folder.open_file(name, O_RDWR | O_CREAT | O_NOFOLLOW);
+    return file ? file : cannot_use(folder.path_of(name), file.error().error_number);
+}
+
 }  // namespace
 
 Result<RegisterFiles> RegisterFiles::open(const std::filesystem::path& folder) {
     RegisterFiles all;
     all.path_ = (folder / ".anel" / "nodes").string();
     if (::mkdir(reachable(all.path_).c_str(), 0777) != 0 && errno != EEXIST) return cannot_use(all.path_, errno);
-    all.folder_ = Descriptor{open_at(AT_FDCWD, all.path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    if (!all.folder_.valid()) return cannot_use(all.path_, errno);
-    all.beats_ = Descriptor{open_at(all.folder_.get(), beats_name, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
-    if (!all.beats_.valid()) return cannot_use(all.path_ + "/" + beats_name, errno);
+    const auto nodes = Folder::open(all.path_);
+    if (!nodes) return cannot_use(all.path_, nodes.error().error_number);
+    all.folder_ = *nodes;
+    all.beats_ = ANEL_TRY(open_to_write(all.folder_, beats_name));
     return all;
 }
 
@@ -98,12 +101,12 @@ Registrations RegisterFiles::living_in(const std::filesystem::path& folder) {
     return all.folder_.valid() ? all.refresh() : Registrations{};
 }
 
-Result<Registrations> RegisterFiles::living_at(int anel) {
+Result<Registrations> RegisterFiles::living_at(const Folder& anel) {
     RegisterFiles all;
-    all.folder_ = ANEL_TRY(open_existing(anel, "nodes", O_RDONLY | O_DIRECTORY));
+    all.folder_ = ANEL_TRY(anel.open_folder("nodes"));
     if (!all.folder_.valid()) return Registrations{};
     for (NodeId node{0}; node.value < limits::nodes_max; node = node.next()) {
-        all.files_[node.value] = open_entry(all.folder_.get(), node);
+        all.files_[node.value] = open_entry(all.folder_, node);
         if (!all.files_[node.value].valid() && errno == EACCES)
             return io_failure(fmt::format("open .anel/nodes/{}", node.value), errno);
     }
@@ -113,8 +116,8 @@ Result<Registrations> RegisterFiles::living_at(int anel) {
 bool RegisterFiles::has_node(const std::filesystem::path& folder) {
     const auto nodes = open_register(folder);
     for (NodeId node{0}; node.value < limits::nodes_max; node = node.next()) {
-        const auto file = open_entry(nodes.get(), node);
-        if (file.valid() && is_locked(file.get())) return true;
+        const auto file = open_entry(nodes, node);
+        if (file.valid() && is_locked(file)) return true;
     }
     return false;
 }
@@ -123,12 +126,11 @@ Result<NodeId> RegisterFiles::take_id(std::optional<NodeId> wanted) {
     const auto until = env().now() + lock_wait_max;
     for (NodeId node = wanted.value_or(NodeId{0}); node.value < limits::nodes_max;) {
         const auto name = std::to_string(node.value);
-        Descriptor file{open_at(folder_.get(), name.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
-        if (!file.valid()) return cannot_use(fmt::format("{}/{}", path_, name), errno);
-        file = ANEL_TRY(lock_entry(std::move(file), folder_.get(), name));
+        auto file = ANEL_TRY(open_to_write(folder_, name));
+        file = ANEL_TRY(lock_entry(std::move(file), folder_, name));
         if (file.valid()) {
             // Erase what the last node with this id wrote.
-            ANEL_TRY(write(file.get(), node, {}));
+            ANEL_TRY(write(file, node, {}));
             files_[node.value] = std::move(file);
             self_ = node;
             watch_folder();
@@ -156,9 +158,9 @@ void RegisterFiles::watch_folder() {
     if (::inotify_add_watch(watch_.get(), reachable(path_).c_str(), changes) < 0) watch_ = Descriptor{};
 }
 
-Result<void> RegisterFiles::write(int fd, NodeId node, std::string text) const {
+Result<void> RegisterFiles::write(const File& handle, NodeId node, std::string text) const {
     text.resize(file_bytes, ' ');
-    if (::pwrite(fd, text.data(), text.size(), 0) == static_cast<ssize_t>(text.size())) return {};
+    if (::pwrite(handle.fd(), text.data(), text.size(), 0) == static_cast<ssize_t>(text.size())) return {};
     return cannot_use(fmt::format("{}/{}", path_, node.value), errno);
 }
 
@@ -166,7 +168,7 @@ bool RegisterFiles::is_in_place() const {
     struct stat own{};
     struct stat there{};
     const auto name = std::to_string(self_->value);
-    return ::fstat(files_[self_->value].get(), &own) == 0 &&
+    return ::fstat(files_[self_->value].fd(), &own) == 0 &&
            ::stat(reachable(path_ + "/" + name).c_str(), &there) == 0 && own.st_ino == there.st_ino;
 }
 
@@ -182,18 +184,18 @@ Result<void> RegisterFiles::register_node(const Registration& own) {
         ANEL_TRY(again.take_id(self_));
         *this = std::move(again);
     }
-    const int fd = files_[self_->value].get();
+    const File& handle = files_[self_->value];
     const auto entry =
         fmt::format("incarnation {:016x}\nnodes {}\nclients {}\nkey {}\nversion {}\nprotocols {}\nend\n",
                     own.incarnation.value, own.nodes, own.clients, own.key, own.version, fmt::join(own.protocols, ","));
     // Skip the write only if the file still contains our entry. The folder may have been restored from a backup while
     // this node was paused.
     std::string there(entry.size(), ' ');
-    if (own_ == own && ::pread(fd, there.data(), there.size(), 0) >= 0 && there == entry) return {};
+    if (own_ == own && ::pread(handle.fd(), there.data(), there.size(), 0) >= 0 && there == entry) return {};
     // A reader may see a half-written entry. Clear the old entry first, so that a half-written entry has no `end` line
     // and is ignored.
-    ANEL_TRY(write(fd, *self_, {}));
-    ANEL_TRY(write(fd, *self_, entry));
+    ANEL_TRY(write(handle, *self_, {}));
+    ANEL_TRY(write(handle, *self_, entry));
     own_ = own;
     return {};
 }
@@ -201,27 +203,27 @@ Result<void> RegisterFiles::register_node(const Registration& own) {
 bool RegisterFiles::has_left(NodeId node, Incarnation incarnation) const {
     const auto wanted = left_line(incarnation);
     std::string there(wanted.size(), ' ');
-    return ::pread(open_entry(folder_.get(), node).get(), there.data(), there.size(), 0) >= 0 && there == wanted;
+    return ::pread(open_entry(folder_, node).fd(), there.data(), there.size(), 0) >= 0 && there == wanted;
 }
 
 void RegisterFiles::deregister() {
     // Ignore errors. At worst, other nodes log the wrong reason for this node's exit.
-    if (self_ && own_) static_cast<void>(write(files_[self_->value].get(), *self_, left_line(own_->incarnation)));
+    if (self_ && own_) static_cast<void>(write(files_[self_->value], *self_, left_line(own_->incarnation)));
     own_.reset();
-    if (self_) files_[self_->value] = Descriptor{};  // this releases the lock
+    if (self_) files_[self_->value] = {};  // this releases the lock
     self_.reset();
 }
 
 std::optional<Registration> RegisterFiles::read(NodeId node) {
     auto& file = files_[node.value];
-    if (!file.valid() || !is_locked(file.get())) {
+    if (!file.valid() || !is_locked(file)) {
         // Reopen the entry, because it may have been deleted and then recreated by a new node. If we are out of file
         // descriptors, skip the node instead of waiting. It will contact us again.
-        file = open_entry(folder_.get(), node);
-        if (!file.valid() || !is_locked(file.get())) return std::nullopt;
+        file = open_entry(folder_, node);
+        if (!file.valid() || !is_locked(file)) return std::nullopt;
     }
     std::string text(file_bytes, ' ');
-    if (::pread(file.get(), text.data(), text.size(), 0) < 0) return std::nullopt;
+    if (::pread(file.fd(), text.data(), text.size(), 0) < 0) return std::nullopt;
     std::map<std::string_view, std::string> values;  // a later release may add lines
     for (std::string_view rest = text; !rest.empty() && !values.contains("end");) {
         auto line = take_until('\n', rest);
@@ -266,12 +268,12 @@ bool RegisterFiles::take_changes() {
 void RegisterFiles::heartbeat() {
     const auto bytes = static_cast<off_t>(beats() + 1) % beat_bytes_max;
     // Ignore errors. At worst, other nodes assume that the ring has stopped, and start a new epoch.
-    (void)!::ftruncate(beats_.get(), bytes);
+    (void)!::ftruncate(beats_.fd(), bytes);
 }
 
 std::uint64_t RegisterFiles::beats() const {
     struct stat status{};
-    return ::fstat(beats_.get(), &status) == 0 ? static_cast<std::uint64_t>(status.st_size) : 0;
+    return ::fstat(beats_.fd(), &status) == 0 ? static_cast<std::uint64_t>(status.st_size) : 0;
 }
 
 }  // namespace anel

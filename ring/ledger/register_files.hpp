@@ -25,6 +25,7 @@
 
 #include "common/base/descriptor.hpp"
 #include "common/base/result.hpp"
+#include "common/files/io/folder.hpp"
 #include "common/protocol/limits.hpp"
 #include "ring/core/node_register.hpp"
 
@@ -38,7 +39,7 @@ public:
     /// Lists the live nodes without modifying anything, for use by tools.
     [[nodiscard]] static Registrations living_in(const std::filesystem::path& folder);
     /// Like living_in(), for an open `.anel`. Fails with `io_failed` if the register exists but cannot be read.
-    [[nodiscard]] static Result<Registrations> living_at(int anel);
+    [[nodiscard]] static Result<Registrations> living_at(const Folder& anel);
     /// Whether any process holds a node id in this folder, even if it has not registered yet.
     [[nodiscard]] static bool has_node(const std::filesystem::path& folder);
 
@@ -57,14 +58,14 @@ private:
     void watch_folder();
     /// Whether this node's entry still exists. The file or the whole folder may have been deleted.
     [[nodiscard]] bool is_in_place() const;
-    [[nodiscard]] Result<void> write(int fd, NodeId node, std::string text) const;
+    [[nodiscard]] Result<void> write(const File& handle, NodeId node, std::string text) const;
     [[nodiscard]] std::optional<Registration> read(NodeId node);
 
     std::string path_;
-    Descriptor folder_;
-    Descriptor beats_;
-    Descriptor watch_;                                 ///< an inotify descriptor that watches the folder
-    std::array<Descriptor, limits::nodes_max> files_;  ///< the open entry files, indexed by node id
+    Folder folder_;
+    File beats_;
+    Descriptor watch_;                           ///< an inotify descriptor that watches the folder
+    std::array<File, limits::nodes_max> files_;  ///< the open entry files, indexed by node id
     std::optional<NodeId> self_;
     std::optional<Registration> own_;
     Registrations known_;

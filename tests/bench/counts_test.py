@@ -182,7 +182,7 @@ class Counts(unittest.TestCase):
             self.assertGreater(cost, 0, what)
 
     def test_a_round_does_not_ask_for_the_times_of_files(self):
-        """Since Linux 6.13 that makes a sync slower: see FileStatus in common/files/files.hpp."""
+        """Since Linux 6.13 that makes a sync slower: see FileStatus in common/files/io/file_status.hpp."""
         def trace(work):
             with Tracer(self.ring) as tracer:
                 began = time.monotonic()

@@ -10,7 +10,7 @@
 #include <memory>
 #include <utility>
 
-#include "common/files/env.hpp"
+#include "common/files/io/env.hpp"
 
 namespace anel::test {
 

@@ -11,7 +11,7 @@
 #include "client/tools/send/pieces.hpp"
 #include "common/base/assert.hpp"
 #include "common/cli/console.hpp"
-#include "common/files/files.hpp"
+#include "common/files/io/folder.hpp"
 #include "common/hash/xxh3.hpp"
 #include "common/text/encoding.hpp"
 
@@ -67,11 +67,11 @@ std::size_t find_hole(std::string_view text, char separator, bool starts_line) {
 }
 
 /// Returns the end of the last data extent before `bytes`. File systems without sparse files report everything as data.
-std::uint64_t end_of_data(int file, std::uint64_t bytes) {
+std::uint64_t end_of_data(const File& file, std::uint64_t bytes) {
     std::uint64_t low = 0;
     for (auto high = bytes; low < high;) {
         const auto middle = low + (high - low) / 2;
-        const auto data = ::lseek(file, static_cast<off_t>(middle), SEEK_DATA);
+        const auto data = ::lseek(file.fd(), static_cast<off_t>(middle), SEEK_DATA);
         if (data < 0 && errno != ENXIO) return bytes;
         if (data < 0 || static_cast<std::uint64_t>(data) >= high) high = middle;
         else low = std::max(middle, static_cast<std::uint64_t>(data)) + 1;
@@ -83,32 +83,32 @@ void free_hash(XXH3_state_t* hash) { XXH3_freeState(hash); }
 
 }  // namespace
 
-LineReader::LineReader(std::shared_ptr<Descriptor> file, Wanted wanted)
+LineReader::LineReader(File file, Wanted wanted)
     : file_{std::move(file)}, wanted_{std::move(wanted)}, hash_{XXH3_createState(), free_hash} {
     ANEL_ASSERT(hash_ != nullptr);
     XXH3_64bits_reset(hash_.get());
-    is_file_ = status_at(file_->get(), "").value_or(FileStatus{}).is_regular;
-    if (is_file_) origin_ = static_cast<std::uint64_t>(::lseek(file_->get(), 0, SEEK_CUR));
+    is_file_ = file_.status().value_or(FileStatus{}).is_regular();
+    if (is_file_) origin_ = static_cast<std::uint64_t>(::lseek(file_.fd(), 0, SEEK_CUR));
     // Each batch costs a sync. A larger pipe lets the writer produce the next batch in the meantime.
-    else ::fcntl(file_->get(), F_SETPIPE_SZ, static_cast<int>(batch_bytes_max - 1));
+    else ::fcntl(file_.fd(), F_SETPIPE_SZ, static_cast<int>(batch_bytes_max - 1));
 }
 
-Result<LineReader> LineReader::of_input(std::shared_ptr<Descriptor> file, Wanted wanted) {
+Result<LineReader> LineReader::of_input(File file, Wanted wanted) {
     LineReader reader{std::move(file), std::move(wanted)};
-    reader.stream_ = ANEL_TRY(UnpackedInput::of_input(reader.file_->get(), reader.name(), reader.is_text()));
+    reader.stream_ = ANEL_TRY(UnpackedInput::of_input(reader.file_, reader.name(), reader.is_text()));
     if (reader.is_file_ && !reader.is_archive()) reader.stream_.reset();
     return reader;
 }
 
-Result<LineReader> LineReader::of_log(std::shared_ptr<Descriptor> file, Wanted wanted) {
+Result<LineReader> LineReader::of_log(File file, Wanted wanted) {
     LineReader reader{std::move(file), std::move(wanted)};
     reader.is_log_ = true;
     reader.origin_ = 0;
-    reader.stream_ = ANEL_TRY(UnpackedInput::of_archive(reader.file_->get(), reader.name()));
+    reader.stream_ = ANEL_TRY(UnpackedInput::of_archive(reader.file_, reader.name()));
     return reader;
 }
 
-Result<bool> trim_zeros(int file, std::uint64_t& bytes, std::string_view name) {
+Result<bool> trim_zeros(const File& file, std::uint64_t& bytes) {
     constexpr std::uint64_t block_bytes_max = 256 * 1024;
     constexpr int blocks_max = 64;
     std::string block;
@@ -116,7 +116,7 @@ Result<bool> trim_zeros(int file, std::uint64_t& bytes, std::string_view name) {
     for (int blocks = 0; bytes > 0; ++blocks, wanted = std::min(wanted * 64, block_bytes_max)) {
         if (blocks == blocks_max) return false;
         block.assign(std::min(wanted, bytes), '\0');
-        ANEL_TRY(read_at(file, std::as_writable_bytes(std::span{block}), bytes - block.size(), name));
+        ANEL_TRY(file.read(std::as_writable_bytes(std::span{block}), bytes - block.size()));
         bytes -= block.size();
         // A block is all zeros if its first byte is zero and every byte equals the next. Testing this with memcmp() is
         // much faster than searching for a nonzero byte.
@@ -124,7 +124,7 @@ Result<bool> trim_zeros(int file, std::uint64_t& bytes, std::string_view name) {
             bytes += block.find_last_not_of('\0') + 1;
             break;
         }
-        if (bytes > 0 && ::lseek(file, static_cast<off_t>(bytes - 1), SEEK_DATA) != static_cast<off_t>(bytes - 1))
+        if (bytes > 0 && ::lseek(file.fd(), static_cast<off_t>(bytes - 1), SEEK_DATA) != static_cast<off_t>(bytes - 1))
             bytes = end_of_data(file, bytes);
     }
     return true;
@@ -184,7 +184,7 @@ Result<bool> LineReader::fill_from_file() {
     const auto known = last_bytes();
     const auto wanted = known.size() + std::min<std::uint64_t>(fill_bytes_, limit_ - position_.bytes);
     const auto from = static_cast<off_t>(origin_ + position_.bytes - known.size());
-    const auto got = ::pread(file_->get(), buffer_.get(), wanted, from);
+    const auto got = ::pread(file_.fd(), buffer_.get(), wanted, from);
     if (got < 0) return io_failure("read " + name(), errno);
     const std::string_view all{buffer_.get(), static_cast<std::size_t>(got)};
     if (!all.starts_with(known)) changed_ = true;
@@ -293,10 +293,9 @@ Result<ReadLines> LineReader::give(ReadLines lines, std::size_t bytes, std::uint
     if (lines.messages.empty()) return lines;
     if (is_file_ && origin_ + position_.bytes + bytes > synced_) {
         // The trailing zeros of a memory-mapped log will be overwritten later, so they do not count as synced.
-        synced_ = is_archive() ? UINT64_MAX : is_log_ ? text_bytes_ : ANEL_TRY(status_of(file_->get(), name())).bytes;
+        synced_ = is_archive() ? UINT64_MAX : is_log_ ? text_bytes_ : ANEL_TRY(file_.status()).bytes;
         // Some read-only file systems do not support syncing.
-        if (sys::fdatasync(file_->get()) != 0 && errno != EINVAL && errno != EROFS)
-            return io_failure("sync " + name(), errno);
+        ANEL_TRY(file_.sync_if_possible());
     }
     if (is_text()) warn_unless_utf8(text_.substr(0, bytes), name());
     lines.batch.begin = position_.bytes;

@@ -11,7 +11,7 @@
 #include "client/tools/send/input_format.hpp"
 #include "client/tools/send/state.hpp"
 #include "client/tools/send/unpacked_input.hpp"
-#include "common/base/descriptor.hpp"
+#include "common/files/io/file.hpp"
 
 struct XXH3_state_s;
 
@@ -44,10 +44,10 @@ public:
     };
     /// Creates a reader for `--resume`, starting at the descriptor's current offset. Also fails like
     /// UnpackedInput::of_input().
-    [[nodiscard]] static Result<LineReader> of_input(std::shared_ptr<Descriptor> file, Wanted wanted);
+    [[nodiscard]] static Result<LineReader> of_input(File file, Wanted wanted);
     /// Creates a reader for `--follow`, starting at offset 0. Archives are decompressed.
     /// Also fails with `unsupported` for an unknown compression format.
-    [[nodiscard]] static Result<LineReader> of_log(std::shared_ptr<Descriptor> file, Wanted wanted);
+    [[nodiscard]] static Result<LineReader> of_log(File file, Wanted wanted);
     /// Treats an uncompressed file as if it ended at this offset.
     void limit_to(std::uint64_t bytes) { limit_ = bytes; }
 
@@ -107,7 +107,7 @@ private:
     using Hash = std::unique_ptr<XXH3_state_s, void (*)(XXH3_state_s*)>;
     enum class PieceEnd { inside_line, separator, end_of_text };
 
-    LineReader(std::shared_ptr<Descriptor> file, Wanted wanted);
+    LineReader(File file, Wanted wanted);
 
     [[nodiscard]] bool is_text() const { return wanted_.separator == '\n'; }
     [[nodiscard]] Result<void> begin_text();
@@ -123,7 +123,7 @@ private:
     void add_prefix(std::string_view prefix, std::vector<std::string_view>& messages);
     void consume(std::size_t bytes, std::uint64_t lines);
 
-    std::shared_ptr<Descriptor> file_;  ///< shared by all readers of the same log file
+    File file_;  ///< shared by all readers of the same log file
     Wanted wanted_;
     bool is_file_ = false;
     bool is_log_ = false;
@@ -152,6 +152,6 @@ private:
 /// Finds the size of a file without its trailing zeros. Initialize `bytes` to the file size; it is updated in place.
 /// Each call skips sparse regions and reads at most 16 MiB. Returns false if another call is needed.
 /// Fails with `io_failed`.
-[[nodiscard]] Result<bool> trim_zeros(int file, std::uint64_t& bytes, std::string_view name);
+[[nodiscard]] Result<bool> trim_zeros(const File& file, std::uint64_t& bytes);
 
 }  // namespace anel::command

@@ -1,9 +1,6 @@
 // Reads the input of `anel send --resume`, which must start with the same bytes on every run.
-#include <fcntl.h>
 #include <fmt/format.h>
 
-#include <cerrno>
-#include <cstring>
 #include <utility>
 
 #include "client/tools/send/line_source.hpp"
@@ -72,12 +69,11 @@ private:
 Result<std::unique_ptr<LineSource>> open_one_source(const SendOptions& options, SendState& state) {
     const bool named = !options.file.empty();
     const auto name = named ? options.file : "standard input";
-    Descriptor file{named ? ::open(name.c_str(), O_RDONLY | O_CLOEXEC) : ::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)};
-    if (!file.valid()) {
-        return failure(ErrorCode::bad_configuration, fmt::format("{}: cannot be read: {}", name, std::strerror(errno)));
-    }
-    auto reader = ANEL_TRY(LineReader::of_input(std::make_shared<Descriptor>(std::move(file)),
-                                                {name, options.separator(), options.timeout_s}));
+    auto file = named ? File::open_input(name) : File::standard_input();
+    if (!file)
+        return failure(ErrorCode::bad_configuration,
+                       fmt::format("{}: cannot be read: {}", name, reason_of(file.error())));
+    auto reader = ANEL_TRY(LineReader::of_input(std::move(*file), {name, options.separator(), options.timeout_s}));
     return std::make_unique<OneSource>(std::move(reader), options, state);
 }
 

@@ -4,8 +4,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 
 #include "anel/client.hpp"
 #include "client/src/keyed_push.hpp"
@@ -14,7 +12,6 @@
 #include "client/tools/send/summary.hpp"
 #include "client/tools/send/tally.hpp"
 #include "client/tools/send/text_input.hpp"
-#include "common/base/descriptor.hpp"
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
 #include "common/hash/sha256.hpp"
@@ -166,7 +163,7 @@ private:
 /// Pushes the complete lines from each read immediately, without waiting for more input.
 /// @param separator  the line terminator. With a line feed, the input is text; with NUL, all other bytes are kept.
 /// @return false if the sender gave up, or an error if the file could not be read
-Result<bool> push_lines(int file, const std::string& name, char separator, PlainSender& sender) {
+Result<bool> push_lines(const File& file, const std::string& name, char separator, PlainSender& sender) {
     const bool is_text = separator == '\n';
     TextInput input{ANEL_TRY(UnpackedInput::of_input(file, name, is_text)), name, is_text};
     std::string text;  // data that has been read but not pushed
@@ -216,23 +213,24 @@ Result<bool> push_lines(int file, const std::string& name, char separator, Plain
     return false;
 }
 
-Result<void> push_all(const SendOptions& options, const Descriptor& file, PlainSender& sender) {
+Result<void> push_all(const SendOptions& options, const File& file, PlainSender& sender) {
     if (options.idempotency_key) {
         sender.push_keyed();
         return {};
     }
     const auto stopped = failure(ErrorCode::io_failed, "stopped before the end of the input; the rest was not sent");
     const char separator = options.separator();
+    const auto input = std::ranges::count(options.messages, "-") > 0 ? ANEL_TRY(File::standard_input()) : File{};
     for (std::uint64_t turn = 0; turn < options.repeat; ++turn) {
         for (const std::string_view message : options.messages) {
             if (signalled()) return stopped;
-            const auto going = message == "-" ? push_lines(STDIN_FILENO, "standard input", separator, sender)
-                                              : sender.push({&message, 1});
+            const auto going =
+                message == "-" ? push_lines(input, "standard input", separator, sender) : sender.push({&message, 1});
             if (!ANEL_TRY(going)) return stopped;
         }
         if (file.valid()) {
-            ::lseek(file.get(), 0, SEEK_SET);
-            if (!ANEL_TRY(push_lines(file.get(), "--file " + options.file, separator, sender))) return stopped;
+            ::lseek(file.fd(), 0, SEEK_SET);
+            if (!ANEL_TRY(push_lines(file, "--file " + options.file, separator, sender))) return stopped;
         }
     }
     return {};
@@ -245,11 +243,11 @@ Result<int> send_plainly(const SendOptions& options) {
         return fail("send", "nothing to send; pass messages as arguments, - for lines of standard input, or --file",
                     exit_usage);
     }
-    const Descriptor file{options.file.empty() ? -1 : ::open(options.file.c_str(), O_RDONLY | O_CLOEXEC)};
-    if (!options.file.empty() && !file.valid()) {
-        return fail("send", fmt::format("--file {}: cannot be read: {}", options.file, std::strerror(errno)),
+    const auto opened = options.file.empty() ? File{} : File::open_input(options.file);
+    if (!opened)
+        return fail("send", fmt::format("--file {}: cannot be read: {}", options.file, reason_of(opened.error())),
                     exit_usage);
-    }
+    const File& file = *opened;
     const bool reads_stdin = std::ranges::count(options.messages, "-") > 0;
     const bool is_keyed = options.idempotency_key.has_value();
     if (is_keyed && reads_stdin)
@@ -258,7 +256,7 @@ Result<int> send_plainly(const SendOptions& options) {
     if (is_keyed &&
         (options.idempotency_key->empty() || options.idempotency_key->size() > limits::idempotency_key_bytes_max))
         return fail("send", "--idempotency-key must have 1 to 255 bytes", exit_usage);
-    const bool read_once = reads_stdin || (file.valid() && ::lseek(file.get(), 0, SEEK_SET) < 0);
+    const bool read_once = reads_stdin || (file.valid() && ::lseek(file.fd(), 0, SEEK_SET) < 0);
     if (options.repeat > 1 && read_once) {
         return fail("send", "--repeat: standard input or a pipe can be read only once; pass a regular file with --file",
                     exit_usage);
@@ -277,7 +275,7 @@ Result<int> send_plainly(const SendOptions& options) {
     if (!started) return fail("send", started.error().text, exit_usage);
     auto& client = *started;
 
-    PlainSender sender{options, client, tally, {options, reads_stdin ? STDIN_FILENO : file.get()}};
+    PlainSender sender{options, client, tally, {options, reads_stdin ? STDIN_FILENO : file.fd()}};
     const auto pushed = push_all(options, file, sender);
     sender.finish();
     const std::chrono::duration<double> took = steady_clock::now() - begun;

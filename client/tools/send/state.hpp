@@ -14,7 +14,7 @@
 
 #include "anel/ids.hpp"
 #include "common/base/result.hpp"
-#include "common/files/files.hpp"
+#include "common/files/io/folder.hpp"
 
 namespace anel::command {
 

@@ -5,14 +5,12 @@
 #include <unistd.h>
 
 #include <cctype>
-#include <cerrno>
 #include <cstdlib>
-#include <cstring>
 #include <utility>
 
-#include "common/files/durable_file.hpp"
-#include "common/files/privilege.hpp"
-#include "common/files/state_lock.hpp"
+#include "common/files/io/durable_file.hpp"
+#include "common/files/io/state_lock.hpp"
+#include "common/files/users/privilege.hpp"
 #include "common/text/lines.hpp"
 
 namespace anel::command {
@@ -24,13 +22,6 @@ tl::unexpected<Error> refuse_state(const std::filesystem::path& path, std::strin
     return failure(ErrorCode::bad_configuration, fmt::format("state file {}: {}", path.string(), why));
 }
 
-std::error_code make_durable_folders(const std::filesystem::path& folder) {
-    std::error_code ignored;
-    if (folder.empty() || std::filesystem::exists(folder, ignored) || !folder.has_relative_path()) return {};
-    if (const auto error = make_durable_folders(folder.parent_path())) return error;
-    return make_durable_folder(folder);
-}
-
 }  // namespace
 
 Result<StateFile> StateFile::open(const std::filesystem::path& path) {
@@ -40,33 +31,32 @@ Result<StateFile> StateFile::open(const std::filesystem::path& path) {
     if (!path.has_filename()) return refuse_state(path, "expected a file name");
     StateFile file;
     file.path_ = ANEL_TRY(add_target_file(path));
-    if (const auto error = make_durable_folders(file.path_.parent_path())) return unwritable(error.message());
+    const auto folder = file.path_.has_parent_path() ? Folder::create_all(file.path_.parent_path()) : Folder::open(".");
+    if (!folder) return unwritable(reason_of(folder.error()));
     // NFS grants an exclusive lock only on a descriptor that is open for writing.
-    file.lock_ =
-        Descriptor{open_at(AT_FDCWD, (file.name() + ".lock").c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666)};
-    if (!file.lock_.valid()) return unwritable(std::strerror(errno));
+    const auto lock = folder->open_file(file.path_.filename().string() + ".lock", O_RDWR | O_CREAT | O_NOFOLLOW);
+    if (!lock) return unwritable(reason_of(lock.error()));
+    file.lock_ = *lock;
     constexpr auto in_use = "another anel send is using it; run one at a time, or give each its own --id";
-    if (const auto why = lock_state(file.lock_.get(), path, in_use, WithoutLocks::stop))
-        return refuse_state(path, *why);
+    if (const auto why = lock_state(file.lock_, in_use, WithoutLocks::stop)) return refuse_state(path, *why);
     return file;
 }
 
 Result<std::optional<SendState>> read_state(const std::filesystem::path& path) {
     constexpr auto no_state = "it is damaged or is not a state file; move it away, or choose another file with --state";
-    const Descriptor file{::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
-    if (!file.valid() && errno == ENOENT) return std::nullopt;
-    if (!file.valid()) return refuse_state(path, fmt::format("cannot be read: {}", std::strerror(errno)));
-    const auto status = ANEL_TRY(status_of(file.get(), path.string()));
-    if (!status.is_regular || status.bytes > foreign_state_bytes) return refuse_state(path, no_state);
-    Bytes bytes(status.bytes);
-    bytes.resize(ANEL_TRY(read_at(file.get(), bytes, 0, path.string())));
-    if (bytes.empty()) return std::nullopt;
+    const auto file = File::open_input(path, O_RDONLY | O_NONBLOCK);
+    if (!file && file.error().error_number == ENOENT) return std::nullopt;
+    if (!file) return refuse_state(path, "cannot be read: " + reason_of(file.error()));
+    const auto status = ANEL_TRY(file->status());
+    if (!status.is_regular() || status.bytes > foreign_state_bytes) return refuse_state(path, no_state);
+    const auto text = ANEL_TRY(file->read_start(foreign_state_bytes));
+    if (text.empty()) return std::nullopt;
     // Stop at the first invalid line. This is safe after an interrupted write, because messages are pushed only after
     // their line is synced. If a synced line was corrupted instead, the ledger has more messages than the state
     // records, and the sender refuses to resume.
     SendState state;
     bool has_line = false;
-    for (auto rest = as_text(bytes); !rest.empty(); has_line = true) {
+    for (std::string_view rest = text; !rest.empty(); has_line = true) {
         const auto applied = apply_line(take_until('\n', rest), state);
         if (!applied) return refuse_state(path, applied.error().message());
         if (!*applied) break;
@@ -85,9 +75,8 @@ Result<void> StateFile::save(SendState& state) {
 }
 
 Result<void> StateFile::append(const std::string& line) {
-    const auto what = "the state file " + name();
-    ANEL_TRY(write_all(file_.get(), {as_bytes(line)}, bytes_, "send_state.write", what));
-    if (sys::fdatasync(file_.get()) != 0) return io_failure("sync " + what, errno);
+    ANEL_TRY(file_.write({as_bytes(line)}, bytes_, "send_state.write"));
+    ANEL_TRY(file_.sync_data());
     bytes_ += line.size();
     return {};
 }
@@ -96,7 +85,8 @@ Result<void> StateFile::replace(const SendState& state) {
     std::set<std::uint64_t> keys;
     for (const auto& one : state.files.all()) keys.insert(one.first);
     const auto line = line_of_state(state, keys);
-    file_ = ANEL_TRY(replace_file(path_, line));
+    const auto folder = ANEL_TRY(Folder::open_parent_of(path_));
+    file_ = ANEL_TRY(replace_file(folder, path_.filename(), line));
     bytes_ = line.size();
     // This limits full snapshots to a quarter of the bytes written, however many files the log has.
     bytes_max_ = 4 * bytes_ + 256 * 1024;

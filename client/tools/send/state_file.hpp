@@ -6,7 +6,7 @@
 #include <string>
 
 #include "client/tools/send/state.hpp"
-#include "common/base/descriptor.hpp"
+#include "common/files/io/file.hpp"
 
 namespace anel::command {
 
@@ -30,8 +30,8 @@ private:
     [[nodiscard]] Result<void> replace(const SendState& state);
 
     std::filesystem::path path_;
-    Descriptor lock_;
-    Descriptor file_;  ///< invalid until this process has replaced the file
+    File lock_;
+    File file_;  ///< invalid until this process has replaced the file
     std::uint64_t bytes_ = 0;
     std::uint64_t bytes_max_ = 0;  ///< the size at which the file is replaced
     std::string saved_;            ///< the last saved state, serialized without file entries

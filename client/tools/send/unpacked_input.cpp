@@ -9,7 +9,7 @@
 
 #include "client/tools/send/input_format.hpp"
 #include "common/base/try.hpp"
-#include "common/files/files.hpp"
+#include "common/files/io/folder.hpp"
 
 namespace anel::command {
 namespace {
@@ -24,9 +24,9 @@ std::unique_ptr<Decompressor> codec_for(const std::optional<InputFormat>& format
 
 }  // namespace
 
-Result<std::unique_ptr<UnpackedInput>> UnpackedInput::of_archive(int file, const std::string& name) {
+Result<std::unique_ptr<UnpackedInput>> UnpackedInput::of_archive(const File& file, const std::string& name) {
     std::string magic(magic_bytes_max, '\0');
-    magic.resize(ANEL_TRY(read_at(file, std::as_writable_bytes(std::span{magic}), 0, name)));
+    magic.resize(ANEL_TRY(file.read(std::as_writable_bytes(std::span{magic}), 0)));
     const auto format = format_of(magic);
     if (format && format->kind == InputFormat::Kind::other_compression) {
         return failure(ErrorCode::unsupported, fmt::format("{} is compressed with {}", name, format->name),
@@ -40,10 +40,11 @@ Result<std::unique_ptr<UnpackedInput>> UnpackedInput::of_archive(int file, const
     return input;
 }
 
-Result<std::unique_ptr<UnpackedInput>> UnpackedInput::of_input(int file, const std::string& name, bool is_text) {
+Result<std::unique_ptr<UnpackedInput>> UnpackedInput::of_input(const File& file, const std::string& name,
+                                                               bool is_text) {
     // Files in /proc report a size of 0. Treat them like streams, because reading can consume their contents.
-    const auto status = status_at(file, "").value_or(FileStatus{});
-    const bool is_whole_file = status.is_regular && status.bytes > 0 && ::lseek(file, 0, SEEK_CUR) == 0;
+    const auto status = file.status().value_or(FileStatus{});
+    const bool is_whole_file = status.is_regular() && status.bytes > 0 && ::lseek(file.fd(), 0, SEEK_CUR) == 0;
     auto archive = is_whole_file ? of_archive(file, name) : nullptr;
     if (!archive && archive.error().code == ErrorCode::unsupported)
         return failure(ErrorCode::bad_configuration, archive.error().cause,
@@ -56,14 +57,14 @@ Result<std::unique_ptr<UnpackedInput>> UnpackedInput::of_input(int file, const s
 
 Result<std::size_t> UnpackedInput::read_raw(std::span<char> bytes, std::chrono::milliseconds wait) {
     if (offset_) {
-        const auto got = ANEL_TRY(read_at(file_, std::as_writable_bytes(bytes), *offset_, name_));
+        const auto got = ANEL_TRY(file_.read(std::as_writable_bytes(bytes), *offset_));
         *offset_ += got;
         has_ended_ = got == 0;
         return got;
     }
-    pollfd readable{file_, POLLIN, 0};
+    pollfd readable{file_.fd(), POLLIN, 0};
     if (has_ended_ || ::poll(&readable, 1, static_cast<int>(wait.count())) <= 0) return 0;
-    const auto got = ::read(file_, bytes.data(), bytes.size());
+    const auto got = ::read(file_.fd(), bytes.data(), bytes.size());
     if (got < 0 && (errno == EINTR || errno == EAGAIN)) return 0;
     if (got < 0) return io_failure(fmt::format("read {} to its end", name_), errno);
     has_ended_ = got == 0;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "client/tools/send/decompressor.hpp"
+#include "common/files/io/file.hpp"
 
 namespace anel::command {
 
@@ -19,11 +20,11 @@ public:
     /// Returns a reader for a regular file that is compressed, or null for any other. It reads from offset 0, without
     /// moving the descriptor's offset, and goes on if the file grows.
     /// Also fails with `unsupported` for another compression format, such as xz.
-    [[nodiscard]] static Result<std::unique_ptr<UnpackedInput>> of_archive(int file, const std::string& name);
-    /// Returns a reader for the input of `anel send`, from the descriptor's offset.
+    [[nodiscard]] static Result<std::unique_ptr<UnpackedInput>> of_archive(const File& file, const std::string& name);
+    /// Returns a reader for the input of `anel send`, from the file's current offset.
     /// Also fails with `bad_configuration` where of_archive() fails with `unsupported`.
     /// @param is_text  also look for compression in a stream. Otherwise, its bytes are arbitrary
-    [[nodiscard]] static Result<std::unique_ptr<UnpackedInput>> of_input(int file, const std::string& name,
+    [[nodiscard]] static Result<std::unique_ptr<UnpackedInput>> of_input(const File& file, const std::string& name,
                                                                          bool is_text);
 
     /// Fills `text` with all that is available, and returns the number of bytes. Also fails with `malformed` if an
@@ -37,14 +38,14 @@ public:
     [[nodiscard]] bool is_partial_archive() const { return codec_ && !codec_->is_complete(); }
 
 private:
-    UnpackedInput(int file, std::string name) : file_{file}, name_{std::move(name)} {}
+    UnpackedInput(const File& file, std::string name) : file_{file}, name_{std::move(name)} {}
 
     /// Reads once, and returns 0 if nothing has arrived.
     [[nodiscard]] Result<std::size_t> read_raw(std::span<char> bytes, std::chrono::milliseconds wait);
     /// Reads the first bytes of a stream. Returns whether they are enough to tell if it is compressed.
     [[nodiscard]] Result<bool> probe(std::chrono::milliseconds wait);
 
-    int file_;
+    File file_;
     std::string name_;
     std::optional<std::uint64_t> offset_;  ///< of the next read, if that does not use the descriptor's offset
     std::unique_ptr<Decompressor> codec_;

@@ -4,8 +4,8 @@
 #include <fmt/ranges.h>
 
 #include "common/cli/console.hpp"
-#include "common/files/errors.hpp"
-#include "common/files/permissions.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/users/permissions.hpp"
 #include "common/os/clock.hpp"
 #include "common/text/lines.hpp"
 #include "common/text/plural.hpp"

@@ -7,8 +7,8 @@
 #include <algorithm>
 
 #include "common/cli/console.hpp"
-#include "common/files/bad_blocks.hpp"
-#include "common/files/permissions.hpp"
+#include "common/files/io/bad_blocks.hpp"
+#include "common/files/users/permissions.hpp"
 #include "common/text/plural.hpp"
 #include "features/backup/commands/commands.hpp"
 #include "features/command_support/files_of_root.hpp"

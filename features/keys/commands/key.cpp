@@ -14,8 +14,8 @@
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
-#include "common/files/durable_file.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/io/durable_file.hpp"
+#include "common/files/users/privilege.hpp"
 #include "common/text/plural.hpp"
 #include "features/command_support/this_machine.hpp"
 #include "features/keys/commands/commands.hpp"
@@ -67,11 +67,16 @@ Result<Certificate> make_certificate(const KeyOptions& options) {
 }
 
 /// Writes the client's key file durably. Once authentication is enabled, the client cannot connect without it.
-Result<void> write_for_client(const std::string& path, const Certificate& certificate) {
-    const AsCaller caller;
-    if (const std::filesystem::path file{path}; file.has_parent_path()) ANEL_TRY(add_target_folder(file.parent_path()));
-    const auto made = create_file(path, text_of(certificate), 0600);
-    if (made.value_or(false)) return {};
+/// Returns the file's folder.
+Result<Folder> write_for_client(const std::string& path, const Certificate& certificate) {
+    const std::filesystem::path file{path};
+    if (file.has_parent_path()) ANEL_TRY(add_target_folder(file.parent_path()));
+    const auto name = file.filename().string();
+    const auto folder = Folder::open_parent_of(file);
+    const auto made = folder.and_then([&](const Folder& parent) {
+        return create_file(parent, name, {.kind = name, .mode = 0600}, {as_bytes(text_of(certificate))});
+    });
+    if (made.value_or(false)) return folder;
     const auto why = made ? io_failure("create " + path, EEXIST).value().message() : made.error().message();
     return refusal(why + "; specify another file with --out, or print the key with --out -");
 }
@@ -145,7 +150,7 @@ Result<int> make_key(const KeyOptions& options) {
     auto certificate = ANEL_TRY(make_certificate(options));
     const Certificate public_part{certificate.public_key, {}, certificate.metadata};
     auto folders = ANEL_TRY(open_data_folder(options.data, std::nullopt));
-    folders.anel = ANEL_TRY(make_folder(folders, folders.data.get(), ledger_folder));
+    folders.anel = ANEL_TRY(make_folder(folders, folders.data, ledger_folder));
     ANEL_TRY(check_not_backup(folders));
     auto ring = ANEL_TRY(ring_keys_of(folders));
     if (ring) ring = ANEL_TRY(with_waiting_changes(folders, *ring));
@@ -155,7 +160,7 @@ Result<int> make_key(const KeyOptions& options) {
 
     const auto path = options.out.empty() ? options.name + ".key_secret" : options.out;
     const bool prints = path == "-";
-    if (!prints) ANEL_TRY(write_for_client(path, certificate));
+    const auto out = prints ? Folder{} : ANEL_TRY(write_for_client(path, certificate));
     const auto into_folder = [&](bool is_new) -> Result<SharedKeys> {
         if (!is_new) return name_is_taken(options.name);
         return SharedKeys{};
@@ -163,8 +168,7 @@ Result<int> make_key(const KeyOptions& options) {
     const auto added = ring ? add_key_to_ring(folders, *ring, options.name, certificate)
                             : add_key(folders, options.name, public_part).and_then(into_folder);
     if (!added && added.error().code != ErrorCode::unreachable) {
-        const AsCaller caller;
-        if (!prints) ::unlink(reachable(path).c_str());
+        if (!prints) out.try_remove(std::filesystem::path{path}.filename());
         return tl::unexpected{added.error()};
     }
     if (prints) fmt::print("{}", text_of(certificate));
@@ -174,7 +178,7 @@ Result<int> make_key(const KeyOptions& options) {
     if (is_first) fmt::print(to, "This is the first key: the ring now accepts only clients with a key.\n");
     print_same_sender(to, others, ANEL_TRY(rights_of(certificate, options.name)));
     if (ring) print_holders(to, *added);
-    if (!is_named(folders.anel.get(), "ledger").value_or(true)) {
+    if (!folders.anel.has("ledger").value_or(true)) {
         fmt::print(to,
                    "There is no ledger in {} yet. The key will apply to the ring that starts there, unless it is a "
                    "replicated ring that has used keys before.\n",

@@ -5,7 +5,7 @@
 
 #include "anel/options.hpp"
 #include "client/src/feed_source.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/users/privilege.hpp"
 #include "features/command_support/this_machine.hpp"
 #include "features/reading/excerpt_source.hpp"
 #include "features/reading/folder_source.hpp"

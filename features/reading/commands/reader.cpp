@@ -9,10 +9,10 @@
 #include "common/reading/named_reader.hpp"
 #include "features/command_support/this_machine.hpp"
 #include "features/reading/commands/commands.hpp"
-#include "features/reading/durable_rounds.hpp"
 #include "features/reading/read_only_backup.hpp"
 #include "features/reading/reader_names.hpp"
 #include "features/retention/backup_failures.hpp"
+#include "ring/ledger/durable_rounds.hpp"
 
 namespace anel::command {
 namespace {

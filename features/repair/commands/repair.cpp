@@ -4,9 +4,9 @@
 #include <memory>
 
 #include "common/cli/console.hpp"
-#include "common/files/bad_blocks.hpp"
-#include "common/files/permissions.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/io/bad_blocks.hpp"
+#include "common/files/users/permissions.hpp"
+#include "common/files/users/privilege.hpp"
 #include "common/text/plural.hpp"
 #include "features/command_support/files_of_root.hpp"
 #include "features/command_support/progress_line.hpp"
@@ -46,6 +46,7 @@ nlohmann::json report_as_json(const RepairReport& report) {
             {"last_sequence", report.last_sequence.value},
             {"adopted", report.adopted},
             {"migrated", report.is_migrated},
+            {"first_step", report.preparation ? nlohmann::json(name_of(*report.preparation)) : nullptr},
             {"rebuilt_messages", report.rebuilt ? report.messages : 0},
             {"old_ledger_folder", json_of(report.old_ledger)},
             {"needs_adoption", report.needs_adoption()}};
@@ -67,7 +68,7 @@ Result<HealReport> heal_and_print(const RepairFlags& flags, const RepairOptions&
     auto healed = heal({.folder = options.folder,
                         .source = flags.from,
                         .dry_run = flags.dry_run,
-                        .creates_output = flags.adopt,
+                        .missing_output = flags.adopt ? MissingOutput::allow : MissingOutput::refuse,
                         .progress = options.progress});
     progress.clear();
     if (healed) print_healed(*healed, flags);
@@ -76,13 +77,24 @@ Result<HealReport> heal_and_print(const RepairFlags& flags, const RepairOptions&
     return too_full_to_heal();
 }
 
-/// Checks the folder after heal(). The nodes have to be stopped only if that leaves work for a plain repair.
+/// After heal(), the nodes have to be stopped only if there is work left for a plain repair.
 Result<RepairReport> repair_rest(const RepairOptions& options) {
-    if (options.mode == RepairMode::adopt) return repair(options);
-    auto check = options;
-    check.dry_run = true;
-    auto report = repair(check);
-    return report && report->needs_rewrite() && report->may_rewrite() ? repair(options) : report;
+    if (options.source.empty() || options.mode == RepairMode::adopt) return repair(options);
+    auto plan = preview_repair(options);
+    if (plan && (plan->preparation || (plan->needs_rewrite() && plan->may_rewrite()))) return repair(options);
+    return plan;
+}
+
+/// Gives the files that root has put into the folder to its owner, who could not read them otherwise.
+void take_over_from_root(const std::filesystem::path& folder) {
+    if (count_root_files(folder).count == 0) return;
+    // An interrupted `anel backup --update` leaves hard-linked files, which chown_root_files() would skip. Errors are
+    // ignored here, because repair() reports them.
+    static_cast<void>(settle_restored_backup(folder));
+    leave_data_folder();
+    if (const auto given = chown_root_files(folder); given > 0)
+        fmt::print(stderr, "anel repair: transferred {} from root to the owner of {}\n", plural(given, "file"),
+                   folder.string());
 }
 
 bool serves_every_message(const RepairOptions& options) {
@@ -109,7 +121,7 @@ int run(const RepairFlags& flags) {
     }
     options.mode = flags.adopt ? RepairMode::adopt : RepairMode::rewrite;
     options.accept_loss = flags.accept_loss;
-    options.dry_run = flags.dry_run;
+
     if (flags.first_sequence != 0) options.first_sequence = Sequence{flags.first_sequence};
     options.source = flags.from;
     auto environment = values_of(own_variables());
@@ -121,31 +133,20 @@ int run(const RepairFlags& flags) {
     if (environment.contains("format")) options.format = settings->format;
     options.settings = settings->output;
     BadBlocks bad_blocks;
-    if (!flags.dry_run) {
-        // An interrupted `anel backup --update` leaves hard-linked files, which chown_root_files() would skip, so
-        // finish or roll back that update first. Errors are ignored here because repair() reports them.
-        static_cast<void>(settle_restored_backup(options.folder));
-        leave_data_folder();
-    }
-    if (const auto given = flags.dry_run ? 0 : chown_root_files(options.folder); given > 0)
-        fmt::print(stderr, "anel repair: transferred {} from root to the owner of {}\n", plural(given, "file"),
-                   options.folder.string());
+    if (!flags.dry_run) take_over_from_root(options.folder);
     ProgressLine progress{"repair"};
     options.progress = progress.callback();
     auto healed = flags.from.empty() ? HealReport{} : heal_and_print(flags, options, progress);
-    const auto code = healed ? std::nullopt : std::optional{healed.error().code};
-    // A damaged ledger has to be salvaged first, and is healed afterwards.
-    const bool is_postponed =
-        flags.accept_loss && (code == ErrorCode::ledger_damaged || code == ErrorCode::modified_externally);
-    if (is_postponed) healed = HealReport{};
     if (!healed) return fail_repair(healed.error());
+    // A damaged ledger has to be salvaged first, and is healed afterwards.
+    if (healed->obstacle && !flags.accept_loss) return fail_repair(*healed->obstacle);
     bool has_healed = !healed->healed.empty() || !healed->deleted.empty();
     // The check below would only list the same damage again.
     if (flags.dry_run && has_healed && !flags.json) {
         print_unhealed(*healed, flags);
         return healed->left.empty() ? exit_success : exit_unrepaired;
     }
-    auto report = flags.from.empty() ? repair(options) : repair_rest(options);
+    auto report = flags.dry_run ? preview_repair(options) : repair_rest(options);
     progress.clear();
     if (!report) {
         print_unhealed(*healed, flags);
@@ -154,9 +155,11 @@ int run(const RepairFlags& flags) {
     report->saved_text.insert(report->saved_text.begin(), healed->saved_text.begin(), healed->saved_text.end());
     print_healed(report->healing, flags);
     // The repair may have cured what the first attempt could not, so only the last attempt says what is left.
-    const bool heals_again = !flags.from.empty() && !flags.dry_run &&
-                             (is_postponed || !healed->left.empty() || (report->adopted && report->gives_up_text()));
-    const auto more = heals_again ? heal_and_print(flags, options, progress) : HealReport{};
+    const bool heals_again =
+        !flags.from.empty() && !flags.dry_run &&
+        (healed->obstacle || !healed->left.empty() || (report->adopted && report->gives_up_text()));
+    auto more = heals_again ? heal_and_print(flags, options, progress) : HealReport{};
+    if (more && more->obstacle) more = tl::unexpected{Error{*more->obstacle}};
     if (heals_again && more) healed->left = more->left;
     if (more) print_unhealed(*healed, flags);
     const auto healed_first = healed->healed.size();

@@ -6,10 +6,10 @@
 #include <memory>
 
 #include "common/cli/console.hpp"
-#include "common/files/errors.hpp"
-#include "common/files/folder_lock.hpp"
-#include "common/files/folder_version.hpp"
-#include "common/files/remove_tree.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/data_folder/folder_lock.hpp"
+#include "common/files/data_folder/folder_version.hpp"
+#include "common/files/data_folder/remove_tree.hpp"
 #include "features/command_support/this_machine.hpp"
 #include "features/reading/folder_reader.hpp"
 #include "features/repair/commands/commands.hpp"
@@ -26,7 +26,7 @@ struct ResetFlags {
 /// Returns the files to delete. The ledger folder comes last, so that if the reset is interrupted, nodes detect the
 /// missing output and refuse to start.
 Result<std::vector<std::string>> names_of_ring(const Folders& folders) {
-    auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
+    auto names = ANEL_TRY(folders.data.names());
     std::erase_if(names, std::not_fn(is_name_of_ring));
     std::ranges::sort(names, std::greater{});
     return names;
@@ -50,7 +50,7 @@ Result<std::string> folder_of_demo() {
 Result<int> reset(ResetFlags flags) {
     if (flags.folder.empty()) flags.folder = ANEL_TRY(folder_of_demo());
     auto folders = ANEL_TRY(open_data_folder(flags.folder, std::nullopt, OldLedger::allow));
-    ANEL_TRY(take_exclusive_folder_lock(folders.data.get(), folders));
+    ANEL_TRY(take_exclusive_folder_lock(folders.data, folders));
     if (!old_format_of(folders) && open_inner_folders(folders).value_or(false) && ANEL_TRY(is_bound_to_log(folders)) &&
         !has_no_message(flags.folder)) {
         return unusable(fmt::format("{} belongs to a ring on several machines, and its ledger is on the NATS servers",
@@ -68,7 +68,7 @@ Result<int> reset(ResetFlags flags) {
     }
     Result<void> kept;  // a failure to delete a non-empty folder, reported at the end
     for (const auto& name : names) {
-        const auto removed = remove_tree(folders.path, name);
+        const auto removed = remove_tree(folders.data, name);
         if (!removed && removed.error().error_number == ENOTEMPTY) kept = removed;
         else ANEL_TRY(removed);
     }

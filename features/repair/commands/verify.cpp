@@ -5,8 +5,8 @@
 
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
-#include "common/files/bad_blocks.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/io/bad_blocks.hpp"
+#include "common/files/users/privilege.hpp"
 #include "features/command_support/moved_folder.hpp"
 #include "features/command_support/progress_line.hpp"
 #include "features/command_support/this_machine.hpp"

@@ -2,10 +2,10 @@
 
 #include <fcntl.h>
 
-#include "common/files/durable_file.hpp"
-#include "common/files/file_header.hpp"
-#include "common/files/folder_lock.hpp"
-#include "common/files/folder_version.hpp"
+#include "common/files/data_folder/file_header.hpp"
+#include "common/files/data_folder/folder_lock.hpp"
+#include "common/files/data_folder/folder_version.hpp"
+#include "common/files/io/durable_file.hpp"
 #include "features/repair/backup_commit.hpp"
 #include "features/repair/backup_contents.hpp"
 #include "ring/ledger/journal/segment.hpp"
@@ -19,35 +19,33 @@ bool has_format_8(const Folders& folders, const char* ledger) {
 }
 
 Result<void> raise_segment_version(const Folders& folders, const std::string& name) {
-    const auto segment = ANEL_TRY(open_existing(folders.journal.get(), name, O_RDWR | O_NONBLOCK));
-    if (ANEL_TRY(read_header<SegmentHeader>(segment.get(), MappedPage::bytes, name)).version != 8) return {};
-    return write_durably(segment.get(), bytes_of(folder_version), MappedPage::bytes + offsetof(SegmentHeader, version),
-                         "segment.version", name);
+    const auto segment = ANEL_TRY(folders.journal.open_file(name, O_RDWR | O_NONBLOCK));
+    if (ANEL_TRY(read_header<SegmentHeader>(segment, MappedPage::bytes)).version != 8) return {};
+    return segment.write_durably(bytes_of(folder_version), MappedPage::bytes + offsetof(SegmentHeader, version),
+                                 "segment.version");
 }
 
 /// The file `ledger` comes last, because it tells the next run whether there is work left.
 Result<void> migrate_ledger(Folders& folders, const char* name) {
     ANEL_TRY(make_inner_folders(folders, name));
-    const auto ledger = ANEL_TRY(open_existing(folders.anel.get(), "ledger", O_RDWR));
-    ANEL_TRY(take_exclusive_folder_lock(ledger.get(), folders));
+    const auto ledger = ANEL_TRY(folders.anel.open_file("ledger", O_RDWR));
+    ANEL_TRY(take_exclusive_folder_lock(ledger, folders));
     if (ANEL_TRY(is_bound_to_log(folders))) ANEL_TRY(put_marker(folders, Marker::moved));
     ANEL_TRY(migrate_contents(folders));
-    const auto segments = ANEL_TRY(list_numbers(folders.journal.get(), ".anel/journal"));
+    const auto segments = ANEL_TRY(folders.journal.numbers());
     for (const auto number : segments) ANEL_TRY(raise_segment_version(folders, std::to_string(number)));
-    return raise_ledger_version(ledger.get());
+    return raise_ledger_version(ledger);
 }
 
 }  // namespace
 
 Result<std::optional<Migration>> plan_migration(const Folders& folders) {
-    const bool has_inner = ANEL_TRY(is_named(folders.data.get(), ledger_folder));
+    const bool has_inner = ANEL_TRY(folders.data.has(ledger_folder));
     if (!has_format_8(folders, has_inner ? ledger_folder : unfinished_ledger)) return std::nullopt;
-    return Migration{.was_replica = ANEL_TRY(is_named(folders.data.get(), ".anel/replica"))};
+    return Migration{.was_replica = ANEL_TRY(folders.data.has(".anel/replica"))};
 }
 
-Result<void> migrate_format_8(const std::filesystem::path& folder) {
-    auto folders = ANEL_TRY(open_data_folder(folder, std::nullopt, OldLedger::allow));
-    ANEL_TRY(take_exclusive_folder_lock(folders.data.get(), folders));
+Result<void> migrate_format_8(Folders folders) {
     for (const auto* name : {staging_folder, unfinished_ledger, ledger_folder}) {
         if (has_format_8(folders, name)) ANEL_TRY(migrate_ledger(folders, name));
     }

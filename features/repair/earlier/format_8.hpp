@@ -2,7 +2,7 @@
 // it keeps its id.
 #pragma once
 
-#include "common/files/folder.hpp"
+#include "common/files/data_folder/folders.hpp"
 
 namespace anel {
 
@@ -15,7 +15,8 @@ struct Migration {
 [[nodiscard]] Result<std::optional<Migration>> plan_migration(const Folders& folders);
 
 /// Also migrates the ledgers that an interrupted backup or repair has left. It can be interrupted and run again.
+/// The caller must hold the folder's exclusive lock.
 /// Fails with `folder_unusable` if a node is running, or with `disk_full`, `io_failed` or `sync_failed`.
-[[nodiscard]] Result<void> migrate_format_8(const std::filesystem::path& folder);
+[[nodiscard]] Result<void> migrate_format_8(Folders folders);
 
 }  // namespace anel

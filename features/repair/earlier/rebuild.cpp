@@ -5,12 +5,12 @@
 
 #include <algorithm>
 
-#include "common/files/durable_file.hpp"
-#include "common/files/errors.hpp"
-#include "common/files/file_header.hpp"
-#include "common/files/folder_lock.hpp"
-#include "common/files/folder_version.hpp"
-#include "common/files/remove_tree.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/data_folder/file_header.hpp"
+#include "common/files/data_folder/folder_lock.hpp"
+#include "common/files/data_folder/folder_version.hpp"
+#include "common/files/data_folder/remove_tree.hpp"
+#include "common/files/io/durable_file.hpp"
 #include "features/keys/key_files.hpp"
 #include "features/reading/reader_names.hpp"
 #include "features/repair/new_ledger.hpp"
@@ -27,7 +27,7 @@ constexpr const char* settings_file = "settings";
 /// Formats 4 to 7 list their output files in `series` or `manifest.N`, from the first rotation on.
 Result<bool> has_rotated(const Folders& folders) {
     if (!folders.anel.valid()) return false;
-    return std::ranges::any_of(ANEL_TRY(list_names(folders.anel.get(), ledger_folder)), [](const std::string& name) {
+    return std::ranges::any_of(ANEL_TRY(folders.anel.names()), [](const std::string& name) {
         return name == "series" || name.starts_with("manifest");
     });
 }
@@ -62,10 +62,9 @@ Result<void> write_index(const Folders& folders, const RebuildPlan& plan, const 
 
 /// The settings of format 7 have today's layout under another version.
 Result<void> write_settings(const Folders& fresh, const OutputSettings& initial) {
-    const auto copied = ANEL_TRY(open_existing(fresh.anel.get(), settings_file, O_RDWR));
+    const auto copied = ANEL_TRY(fresh.anel.open_file(settings_file, O_RDWR));
     if (!copied.valid()) return seed_settings(fresh, initial);
-    return write_durably(copied.get(), bytes_of(settings_and_checkpoint_version), sizeof ledger_magic,
-                         "settings.version", ".anel/settings");
+    return copied.write_durably(bytes_of(settings_and_checkpoint_version), sizeof ledger_magic, "settings.version");
 }
 
 LedgerEnd end_of(const RebuildPlan& plan) {
@@ -81,9 +80,8 @@ LedgerEnd end_of(const RebuildPlan& plan) {
     return end;
 }
 
-Result<void> replace_with_rebuilt(Folders& folders, RebuildPlan& plan, const RepairOptions& options,
-                                  const BootId& boot) {
-    auto& report = plan.report;
+Result<void> replace_with_rebuilt(Folders& folders, const RebuildPlan& plan, const RepairOptions& options,
+                                  const BootId& boot, RepairReport& report) {
     const bool has_inner = folders.anel.valid();
     ANEL_TRY(make_inner_folders(folders));
     ANEL_TRY(try_file_system(folders));
@@ -99,7 +97,7 @@ Result<void> replace_with_rebuilt(Folders& folders, RebuildPlan& plan, const Rep
     if (!ANEL_TRY(output.ends_with_line_feed())) ANEL_TRY(output.write_filler(size, size + 2));
     const auto none = LedgerFile::in_memory({.id = {}, .format = *report.first_ledger, .output = {}, .file = {}});
     auto aside = ANEL_TRY(replace_ledger({folders, none, boot}, output, end, {env().random()}, nullptr));
-    if (!has_inner) return remove_tree(folders.path, aside);
+    if (!has_inner) return remove_tree(folders.data, aside);
     report.old_ledger = std::move(aside);
     return {};
 }
@@ -140,12 +138,13 @@ Result<RebuildPlan> plan_rebuild(const Folders& folders, const RepairOptions& op
                       .needs_consent = text.format ? !report.findings.empty() : report.has(FindingKind::damaged),
                       .had_ledger = old.has_value(),
                       .has_keys = has_inner && ANEL_TRY(keys_are_needed(folders)),
-                      .has_settings = has_inner && ANEL_TRY(is_named(folders.anel.get(), settings_file))};
+                      .has_settings = has_inner && ANEL_TRY(folders.anel.has(settings_file))};
     report.was_replica = ANEL_TRY(is_replica(folders));
     return RebuildPlan{scan, std::move(text), std::move(report)};
 }
 
-Result<RepairReport> rebuild(Folders& folders, RebuildPlan plan, const RepairOptions& options, const BootId& boot) {
+Result<void> rebuild(Folders& folders, const RebuildPlan& plan, const RepairOptions& options, const BootId& boot,
+                     RepairReport& report) {
     const auto& rebuilt = *plan.report.rebuilt;
     if (rebuilt.needs_consent && !options.accept_loss) {
         return ledger_damaged(plan.report.findings.front().text,
@@ -154,19 +153,14 @@ Result<RepairReport> rebuild(Folders& folders, RebuildPlan plan, const RepairOpt
                                           folders.path.string()));
     }
     // The nodes of the earliest versions lock only this file.
-    const auto old =
-        rebuilt.had_ledger ? ANEL_TRY(open_existing(folders.anel.get(), "ledger", O_RDONLY)) : Descriptor{};
-    if (old.valid()) ANEL_TRY(take_exclusive_folder_lock(old.get(), folders));
-    if (plan.text.format || rebuilt.had_ledger) {
-        ANEL_TRY(replace_with_rebuilt(folders, plan, options, boot));
-    } else {
-        LedgerOptions first;
-        first.format = *plan.report.first_ledger;
-        first.settings = options.settings;
-        first.adopt = true;
-        ANEL_TRY(FileLedger::make(folders, first));
-    }
-    return std::move(plan.report);
+    const auto old = rebuilt.had_ledger ? ANEL_TRY(folders.anel.open_file("ledger")) : File{};
+    if (old.valid()) ANEL_TRY(take_exclusive_folder_lock(old, folders));
+    if (plan.text.format || rebuilt.had_ledger) return replace_with_rebuilt(folders, plan, options, boot, report);
+    LedgerOptions first;
+    first.format = *plan.report.first_ledger;
+    first.settings = options.settings;
+    first.adopt = true;
+    return FileLedger::make(folders, first);
 }
 
 }  // namespace anel

@@ -19,7 +19,7 @@ struct RebuildPlan {
 /// The caller must hold the folder's exclusive lock. It can be interrupted and run again.
 /// Changes nothing if it fails with `ledger_damaged`, because the plan needs `accept_loss`. Also fails like
 /// replace_ledger().
-[[nodiscard]] Result<RepairReport> rebuild(Folders& folders, RebuildPlan plan, const RepairOptions& options,
-                                           const BootId& boot);
+[[nodiscard]] Result<void> rebuild(Folders& folders, const RebuildPlan& plan, const RepairOptions& options,
+                                   const BootId& boot, RepairReport& report);
 
 }  // namespace anel

@@ -50,14 +50,11 @@ public:
     TextScanner(const Folders& folders, const TextScanOptions& options) : folders_{folders}, options_{options} {}
 
     Result<ScannedText> run() {
-        const int data = folders_.data.get();
-        auto excerpt = excerpt_of(ANEL_TRY(open_folder_to_read(folders_.path)).data,
-                                  ANEL_TRY(list_names(data, "the data folder")));
+        const auto& data = folders_.data;
+        auto excerpt = excerpt_of(data, ANEL_TRY(data.names()));
         excerpt.names.emplace_back(output_name);
-        const auto size_of = [&](const std::string& name) {
-            return status_at(data, name.c_str()).value_or(FileStatus{}).bytes;
-        };
-        for (const auto& name : excerpt.names) total_bytes_ += size_of(name);
+
+        for (const auto& name : excerpt.names) total_bytes_ += data.size_of(name);
         for (auto number = rotated_number(excerpt.names.front()).value_or(1); const auto& name : excerpt.names) {
             if (rotated_number(name).value_or(number) != number)
                 return unusable(rotated_name(number) + " is missing", "put it back, or move the older files away");
@@ -67,7 +64,7 @@ public:
                               .base_round = last_.round.value,
                               .begun_us = last_.wall_us,
                               .base_sequence = last_.last()});
-            if (name != output_name || ANEL_TRY(is_named(data, name))) ANEL_TRY(scan(excerpt, name, size_of(name)));
+            if (name != output_name || ANEL_TRY(data.has(name))) ANEL_TRY(scan(excerpt, name, data.size_of(name)));
         }
         if (!found_.format) found_.unnumbered_bytes = size_;
         return std::move(found_);
@@ -76,11 +73,9 @@ public:
 private:
     Result<void> scan(const Excerpt& excerpt, const std::string& name, std::uint64_t file_bytes) {
         name_ = name;
-        struct statx status{};
-        if (env().status(folders_.data.get(), name.c_str(), 0, STATX_MTIME, status) != 0)
-            return io_failure("stat " + name, errno);
-        file_time_ = status.stx_mtime.tv_sec * 1'000'000 + status.stx_mtime.tv_nsec / 1000;
         auto lines = ANEL_TRY(ExcerptLines::open(excerpt, name));
+        file_time_ = ANEL_TRY(lines.file().times()).modified_ns / 1000;
+
         const auto previous_crc = std::exchange(file_crc_, 0);
         for (std::uint64_t count = 0;; ++count) {
             const auto line = ANEL_TRY(lines.next());

@@ -7,7 +7,7 @@
 #include <functional>
 
 #include "features/repair/verify/verify.hpp"
-#include "ring/ledger/journal/round_index.hpp"
+#include "ring/ledger/index/round_index.hpp"
 
 namespace anel {
 

@@ -2,57 +2,62 @@
 
 #include <fmt/format.h>
 
-#include "common/files/folder_lock.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/data_folder/folder_lock.hpp"
+#include "common/files/users/privilege.hpp"
 #include "common/reading/cursor.hpp"
+#include "common/reading/source.hpp"
+#include "features/repair/damage.hpp"
 #include "features/repair/healing/heal_steps.hpp"
 #include "features/repair/surviving_manifest.hpp"
 #include "features/repair/verify/verify_output.hpp"
 #include "features/search/word_index.hpp"
-#include "ring/ledger/output/output_writer.hpp"
 
 namespace anel {
 namespace {
 
-Result<void> heal_text(const Healing& healing, const OutputFile& file) {
-    const auto& output = healing.output;
-    if (file != output.newest() && healing.mark.segment.value >= output.manifest().after(file.number).segment)
-        return heal_rotated(healing, file);
-    if (ANEL_TRY(output.is_removed(file)) || output.archive_of(file)) return {};
-    if (healing.is_new_ledger) return heal_in_place(healing, file);
-    // Verification fails if this is the wrong file, or if its text has shifted. It must not be overwritten then.
-    if (const auto report = ANEL_TRY(verify_ledger(healing.view.folders.path, VerifyScope::journal)); report.failure)
-        return tl::unexpected{*report.failure};
-    return heal_in_place(healing, file);
+/// This is the only difference between a dry run and a real one.
+template <class Step>
+auto carry_out(const Healing& healing, const Step& step, decltype(step()) assumed = {}) {
+    return healing.dry_run ? assumed : step();
 }
 
-Result<void> delete_wrong_word_indexes(const Healing& healing) {
+std::string unhealable_text(const Healing& healing, const TextPlan& plan) {
+    const auto& part = *plan.unhealable;
+    const auto what =
+        part.entry && part.entry->count > 0
+            ? sequences_text(part.entry->first, part.entry->last())
+            : fmt::format("bytes {} to {}", part.bytes.begin - plan.file.base, part.bytes.end - plan.file.base);
+    return part.crc ? fmt::format("{}: {} has no intact copy of {}", plan.name, healing.source.path().string(), what)
+                    : fmt::format("{}: the index has no checksum for {}", plan.name, what);
+}
+
+Result<void> delete_wrong_word_indexes(const Healing& healing, HealReport& report) {
     VerifyReport found;
-    verify_word_indexes(healing.view, VerifyScope::checksums, healing.options.progress, found);
+    verify_word_indexes(healing.ledger.view(), VerifyScope::checksums, healing.progress, found);
     for (const auto& finding : found.findings) {
-        if (!healing.options.dry_run) ANEL_TRY(remove_word_index(healing.view.folders, finding.file));
-        healing.report.deleted.push_back(word_index_name(finding.file));
+        ANEL_TRY(carry_out(healing, [&] { return remove_word_index(healing.ledger.folders(), finding.file); }));
+        report.deleted.push_back(word_index_name(finding.file));
     }
     return {};
 }
 
-Result<void> heal_files(const Healing& healing) {
-    IndexHealer indexes{healing};
-    for (const auto& file : healing.output.manifest()) {
-        if (file.base_round > healing.mark.round.value) break;
+Result<void> heal_files(const Healing& healing, HealReport& report) {
+    const auto& output = healing.ledger.output();
+    IndexPlanner indexes{healing};
+    for (const auto& file : output.manifest()) {
+        if (file.base_round > healing.end.round.value) break;
         // Check this for each file, because retention may be running.
-        if (ANEL_TRY(healing.output.is_removed(file)) && ANEL_TRY(healing.output.first_kept()).number > file.number)
-            continue;
-        // The index comes first, because it has the checksums of the text. One failure must not keep other files damaged.
-        const auto healed = indexes.heal(file).and_then([&] { return heal_text(healing, file); });
-        if (!healed)
-            healing.report.left.push_back(
-                fmt::format("{}: {}", healing.output.name_of(file), healed.error().message()));
-        if (!healed && healed.error().code == ErrorCode::disk_full) healing.report.lacks_space = true;
-        healing.output.forget_rotated();
+        if (ANEL_TRY(output.is_removed(file)) && ANEL_TRY(healing.is_gone(file))) continue;
+        // One failure must not keep other files damaged.
+        const auto healed = heal_file(healing, indexes, file, report);
+        if (!healed) report.left.push_back(fmt::format("{}: {}", output.name_of(file), healed.error().message()));
+        if (!healed && healed.error().code == ErrorCode::disk_full) report.lacks_space = true;
+        healing.ledger.close_rotated_files();
     }
-    return healing.is_new_ledger ? Result<void>{} : delete_wrong_word_indexes(healing);
+    return {};
 }
+
+TextEnd end_of(const CheckpointMark& mark) { return {mark.round, mark.sequence, mark.output_end}; }
 
 Result<HealSource> open_heal_source(const HealOptions& options) {
     ANEL_TRY(add_target_folder(options.source));
@@ -70,22 +75,54 @@ Result<void> check_same_ring(LedgerId id, const HealSource& source, const HealOp
                     fmt::format("specify a backup or another replica of {}", options.folder.string()));
 }
 
+Result<OpenedLedger> open_to_heal(const HealOptions& options, Folders& folders, const HealSource& source) {
+    const auto id = ANEL_TRY(open_inner_folders(folders)) ? LedgerFile::id_at(folders.anel) : std::nullopt;
+    if (id) ANEL_TRY(check_same_ring(*id, source, options));
+    auto ledger = ANEL_TRY(open_to_read(options.folder, options.missing_output));
+    ANEL_TRY(check_manifest_is_whole(ledger.view(), ledger.output));
+    return ledger;
+}
+
 }  // namespace
+
+Result<void> heal_file(const Healing& healing, IndexPlanner& indexes, const OutputFile& file, HealReport& report) {
+    const auto write = [&](const IndexWriter& entries) {
+        return carry_out(healing, [&] { return entries.write(healing.ledger.folders()); });
+    };
+    const auto index = ANEL_TRY(indexes.plan(file, write));
+    if (index.has_entries) report.healed.push_back(index_name(file.number));
+    if (index.first_missing) {
+        report.left.push_back(fmt::format("{}: {} has no entry for round {} that matches this ledger",
+                                          index_name(file.number), healing.source.path().string(),
+                                          index.first_missing->value));
+    }
+    const auto text = ANEL_TRY(plan_text(healing, file, index));
+    if (text.unhealable && !ANEL_TRY(healing.is_gone(file))) report.left.push_back(unhealable_text(healing, text));
+    if (text.method == TextPlan::Method::none) return {};
+    if (ANEL_TRY(carry_out(healing, [&] { return heal_text(healing, text, report); }, true)))
+        report.healed.push_back(text.name);
+    return {};
+}
 
 Result<HealReport> heal(const HealOptions& options) {
     auto folders = ANEL_TRY(options.dry_run ? open_folder_to_read(options.folder)
                                             : open_data_folder(options.folder, std::nullopt));
     // Lock the folder like a node, so that no adoption changes the checksums meanwhile.
-    ANEL_TRY(share_folder_lock(folders.data.get(), folders));
+    ANEL_TRY(share_folder_lock(folders.data, folders));
     auto source = ANEL_TRY(open_heal_source(options));
-    const bool has_inner = ANEL_TRY(open_inner_folders(folders));
-    const auto file = has_inner ? ANEL_TRY(LedgerFile::open(folders, false)) : std::nullopt;
-    if (file) ANEL_TRY(check_same_ring(file->identity().id, source, options));
-    if (file && options.creates_output && !options.dry_run) ANEL_TRY(OutputWriter::create(folders));
-    auto ledger = ANEL_TRY(open_to_read(options.folder));
-    ANEL_TRY(check_manifest_is_whole(ledger.view(), ledger.output));
-    HealReport report;
-    if (ledger.mark) ANEL_TRY(heal_files({ledger.view(), ledger.output, *ledger.mark, source, options, report}));
+    auto ledger = open_to_heal(options, folders, source);
+    HealReport report{.obstacle = ANEL_TRY(damage_in(ledger))};
+    if (report.obstacle || !ledger->mark) return report;
+    // The journal only adds evidence. The verifier reports any damage to it.
+    auto taken = LedgerSnapshot::take(ledger->view(), ledger->output);
+    const auto snapshot = taken ? std::move(*taken) : LedgerSnapshot{ledger->view(), ledger->output, ledger->mark};
+    const Healing healing{.ledger = snapshot,
+                          .end = end_of(snapshot.mark()),
+                          .source = source,
+                          .progress = options.progress,
+                          .dry_run = options.dry_run};
+    ANEL_TRY(heal_files(healing, report));
+    ANEL_TRY(delete_wrong_word_indexes(healing, report));
     return report;
 }
 
@@ -93,9 +130,15 @@ Result<std::vector<StoredKey>> heal_new_ledger(const LedgerView& view, const Che
                                                const HealOptions& options, HealReport& report) {
     auto source = ANEL_TRY(open_heal_source(options));
     ANEL_TRY(check_same_ring(view.id(), source, options));
-    const auto manifest = ANEL_TRY(read_manifest(view.folders.anel.get()));
+    const auto manifest = ANEL_TRY(read_manifest(view.folders.anel));
     auto output = ANEL_TRY(OutputReader::open_as(manifest, view.folders));
-    ANEL_TRY(heal_files({view, output, mark, source, options, report, false, {}, true}));
+    const LedgerSnapshot snapshot{view, output, mark};
+    ANEL_TRY(heal_files({.ledger = snapshot,
+                         .end = end_of(mark),
+                         .source = source,
+                         .progress = options.progress,
+                         .is_new_ledger = true},
+                        report));
     if (report.lacks_space) return too_full_to_heal();
     return source.keys();
 }

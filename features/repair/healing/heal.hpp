@@ -10,8 +10,7 @@
 #include <vector>
 
 #include "common/base/progress.hpp"
-#include "common/files/files.hpp"
-#include "ring/ledger/journal/untrimmed_journal.hpp"
+#include "ring/ledger/opened_ledger.hpp"
 
 namespace anel {
 
@@ -19,18 +18,19 @@ struct HealOptions {
     std::filesystem::path folder;
     std::filesystem::path source;
     bool dry_run = false;
-    bool creates_output = false;  ///< recreate a missing output.txt, which only an adoption can then accept
+    MissingOutput missing_output = MissingOutput::refuse;  ///< only an adoption can accept a recreated output.txt
     Progress progress = no_progress;
 };
 
 /// The names are relative to the data folder.
 struct HealReport {
-    std::vector<std::string> healed;      ///< the files that were healed (in a dry run: would be), wholly or in part
-    std::vector<std::string> deleted;     ///< damaged word indexes, which a node rebuilds
-    std::vector<std::string> saved_text;  ///< the paths of the copies of text that was overwritten in place
-    std::vector<std::string> left;        ///< a line for each file that is still damaged, with the reason
+    std::vector<std::string> healed{};      ///< the files that were healed (in a dry run: would be), wholly or in part
+    std::vector<std::string> deleted{};     ///< damaged word indexes, which a node rebuilds
+    std::vector<std::string> saved_text{};  ///< the paths of the copies of text that was overwritten in place
+    std::vector<std::string> left{};        ///< a line for each file that is still damaged, with the reason
 
-    bool lacks_space = false;  ///< some of those files could be healed if the disk had more free space
+    bool lacks_space = false;         ///< some of those files could be healed if the disk had more free space
+    std::optional<Error> obstacle{};  ///< the ledger is too damaged to be healed, so nothing was done
 };
 
 [[nodiscard]] inline auto too_full_to_heal() {
@@ -41,8 +41,7 @@ struct HealReport {
 /// retention and operators delete the oldest files on purpose.
 ///
 /// Fails with `folder_unusable` if a folder has no ledger, the two belong to different rings, or a repair is running.
-/// Also fails like open_to_read(), OutputWriter::create() or check_manifest_is_whole(). An error in a single file is
-/// recorded in the report.
+/// Also fails with `io_failed` or `unsupported`. Damage, and an error in a single file, are recorded in the report.
 [[nodiscard]] Result<HealReport> heal(const HealOptions& options);
 
 /// Like heal(), for the ledger that an adoption is about to put in place. Adds to `report`, and returns the source's

@@ -2,18 +2,14 @@
 
 #include <algorithm>
 
-#include "common/files/privilege.hpp"
-#include "features/reading/opened_ledger.hpp"
+#include "features/repair/damage.hpp"
 #include "features/repair/surviving_manifest.hpp"
+#include "ring/ledger/opened_ledger.hpp"
 
 namespace anel {
 
 Result<HealSource> HealSource::open(const std::filesystem::path& path) {
-    const PermissionsFor reading{path};
-    if (auto ledger = open_to_read(path); !ledger) {
-        const auto code = ledger.error().code;
-        if (code != ErrorCode::ledger_damaged && code != ErrorCode::modified_externally) return forward_error(ledger);
-    }
+    ANEL_TRY(damage_in(open_to_read(path)));  // damage is no reason to refuse the source
     HealSource source;
     auto& folders = source.folders_ = ANEL_TRY(open_folder_to_read(path));
     ANEL_TRY(open_inner_folders(folders));
@@ -32,7 +28,6 @@ Result<HealSource> HealSource::open(const std::filesystem::path& path) {
 std::optional<IndexEntry> HealSource::entry(Round round, const IndexEntry& before) {
     const auto& file = output_->manifest().with_round(round);
     if (std::exchange(index_file_, file.number) != file.number) {
-        const PermissionsFor reading{path()};
         auto index = IndexReader::open(folders_, file);
         index_ = index ? std::move(*index) : IndexReader{};
     }
@@ -52,7 +47,6 @@ std::vector<StoredKey> HealSource::keys() const {
 
 ReadAt HealSource::text() const {
     return [this](std::span<std::byte> into, std::uint64_t at) -> Result<std::size_t> {
-        const PermissionsFor reading{path()};
         std::size_t got = output_->read(into, at).value_or(0);
         for (auto one = journal_text_.upper_bound(at); one != journal_text_.end(); ++one) {
             const auto& [end, record] = *one;

@@ -1,45 +1,47 @@
-// The steps of heal() for one output file.
+// The steps of heal() for one output file. Each is planned without changing anything, and then applied. The index comes
+// first, because it has the checksums of the text.
 #pragma once
-
-#include <map>
 
 #include "features/repair/healing/heal.hpp"
 #include "features/repair/healing/heal_source.hpp"
+#include "ring/ledger/snapshot.hpp"
 
 namespace anel {
 
 /// What all steps work on.
 struct Healing {
-    LedgerView view;
-    OutputReader& output;
-    CheckpointMark mark;
+    const LedgerSnapshot& ledger;
+    TextEnd end;  ///< the text is healed up to here, and the index up to the checkpoint
     HealSource& source;
-    const HealOptions& options;
-    HealReport& report;
+    const Progress& progress;
     /// Set if the caller is updating this backup, and has locked out nodes and retention.
     bool is_backup = false;
-    std::span<const TextPart> recent{};  ///< the text after the checkpoint, if that is to be healed too
     bool is_new_ledger = false;  ///< an adoption has just accepted the output, and has not put the ledger in place yet
+    bool dry_run = false;        ///< the steps are reported, but not applied
 
-    /// Returns where the checkpoint's part of this file ends.
-    [[nodiscard]] TextEnd end_of(const OutputFile& file) const {
-        if (output.end_of(file.number) > mark.output_end) return {mark.round, mark.sequence, mark.output_end};
-        auto end = end_before(output.manifest().after(file.number));
-        end.round = std::min(end.round, mark.round);
-        return end;
-    }
+    [[nodiscard]] Result<void> for_each_part(const OutputFile& file,
+                                             const std::function<Result<void>(const TextPart&)>& visit) const;
+    /// Whether retention has deleted the file since we started.
+    [[nodiscard]] Result<bool> is_gone(const OutputFile& file) const;
 };
 
-/// Rewrites damaged index entries in place, and revokes the loss of each round whose text either copy has. That is safe
-/// next to running nodes, which write the same entries.
-class IndexHealer {
+struct IndexPlan {
+    std::vector<ByteRange> checkable;    ///< the text that the new entries have checksums for, in ascending order
+    bool has_entries = false;            ///< whether there are any new entries
+    std::optional<Round> first_missing;  ///< the first round for which no copy has an entry
+};
+
+/// Finds replacements for damaged index entries, and revokes the loss of each round whose text either copy has. Writing
+/// them is safe next to running nodes, which write the same entries.
+class IndexPlanner {
 public:
-    explicit IndexHealer(const Healing& healing) : healing_{healing} {}
-    /// Fails like IndexWriter::write().
-    [[nodiscard]] Result<void> heal(const OutputFile& file);
+    explicit IndexPlanner(const Healing& healing) : healing_{healing} {}
+    /// Passes the new entries to `take` in batches, so that they need not fit in memory.
+    /// Fails with `io_failed`, or with an error of `take`.
+    [[nodiscard]] Result<IndexPlan> plan(const OutputFile& file,
+                                         const std::function<Result<void>(const IndexWriter&)>& take);
 
 private:
-    [[nodiscard]] Result<void> read_journal();
     /// Returns the last round up to which the source is known to have the same history, or 0.
     [[nodiscard]] Result<Round> find_common_round();
     /// Returns the round's entry according to the source or the journal, if it provably belongs to this history.
@@ -50,19 +52,41 @@ private:
                                                                const IndexEntry& before, const TextEnd& limit);
 
     const Healing& healing_;
-    TextCheck own_{healing_.output.text()};
+    const LedgerSnapshot& ledger_ = healing_.ledger;
+    TextCheck own_{ledger_.output().text()};
     TextCheck theirs_{healing_.source.text()};
-    std::optional<Round> common_;          ///< unset until the first damaged entry is found
-    std::map<Round, IndexEntry> journal_;  ///< the rounds that are still in the journal
-    Position journal_begin_;
+    std::optional<Round> common_;  ///< unset until the first damaged entry is found
 };
 
-/// Atomically replaces a damaged or missing rotated file with a better one. No node may still be writing to it.
+/// What one output file lacks or has wrong, and how it is to be healed.
+struct TextPlan {
+    enum class Method {
+        none,
+        replace,   ///< atomically, with a better copy; no node writes to the file any more
+        in_place,  ///< nodes may still have the file open for writing
+    };
+    OutputFile file;
+    std::string name;
+    Method method = Method::none;
+    std::vector<ByteRange> ranges{};       ///< what the source can supply, in ascending order
+    std::optional<TextPart> unhealable{};  ///< the first damaged part that it cannot supply
+    std::vector<bool> is_intact{};         ///< for each part, whether it will match its checksum after healing
+    bool replaces_gap = false;             ///< some range is not a round's messages
+    bool is_missing = false;
+    bool has_extra = false;  ///< something follows the text that the ring wrote
+};
+
+/// Compares both copies with the checksums. Fails like OutputReader::read(), or with the failure of verify_ledger() if
+/// output.txt may be the wrong file.
+[[nodiscard]] Result<TextPlan> plan_text(const Healing& healing, const OutputFile& file, const IndexPlan& index);
+
+/// Returns false if retention has deleted the file meanwhile.
 /// Fails with `disk_full`, `io_failed` or `sync_failed`, with `modified_externally` if the text changes while it is
-/// copied, or like set_aside().
-[[nodiscard]] Result<void> heal_rotated(const Healing& healing, const OutputFile& file);
-/// Rewrites the damaged rounds of a file that nodes may still have open for writing.
-/// Fails like OutputWriter::reopen(), OutputWriter::write() or save_discarded_text().
-[[nodiscard]] Result<void> heal_in_place(const Healing& healing, const OutputFile& file);
+/// copied, or like set_aside(), save_discarded_text() or OutputWriter::write().
+[[nodiscard]] Result<bool> heal_text(const Healing& healing, const TextPlan& plan, HealReport& report);
+
+/// Plans and applies both steps, and adds the outcome to `report`. Fails like them, or like IndexWriter::write().
+[[nodiscard]] Result<void> heal_file(const Healing& healing, IndexPlanner& indexes, const OutputFile& file,
+                                     HealReport& report);
 
 }  // namespace anel

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "common/files/bad_blocks.hpp"
-#include "common/files/errors.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/io/bad_blocks.hpp"
 #include "common/text/plural.hpp"
 #include "features/repair/backup_contents.hpp"
 #include "features/repair/ledger_files.hpp"
@@ -15,6 +15,7 @@
 #include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/output_writer.hpp"
 #include "ring/ledger/output/text_state.hpp"
+#include "ring/ledger/snapshot.hpp"
 
 namespace anel {
 namespace {
@@ -22,36 +23,26 @@ namespace {
 /// One pass over the ledger.
 class Verifier {
 public:
-    Verifier(const LedgerView& view, OutputReader& output, VerifyScope scope, const TextEnd& from, VerifyReport& report)
-        : scope_{scope}, from_{from}, view_{view}, output_{output}, report_{report} {}
+    Verifier(LedgerSnapshot& snapshot, VerifyScope scope, const TextEnd& from, VerifyReport& report)
+        : snapshot_{snapshot}, scope_{scope}, from_{from}, report_{report} {}
 
-    /// Fails with `try_again` if the ring changed the files during the pass. Any other error indicates damage.
+    /// Fails with `try_again` if a new epoch has changed the last round. Any other error indicates damage.
     Result<void> run(const Progress& progress) {
-        report_.adopted_bytes = at_.output_end = journal_begin_.offset = view_.file.identity().adopted_bytes;
-        untrimmed_ = ANEL_TRY(find_untrimmed_journal(view_));
-        ANEL_TRY(open_newer_files());
+        report_.adopted_bytes = view_.file.identity().adopted_bytes;
         check_identities();
         ANEL_TRY(read_checkpoint());
         if (scope_ != VerifyScope::journal) ANEL_TRY(verify_manifest(view_.folders, output_, from_, report_));
-        // Check the journal first, because a running ring would trim it while we read the older text.
         ANEL_TRY(check_journal());
         if (scope_ == VerifyScope::journal) return {};
+        snapshot_.close_journal();  // the older text may take hours
         if (report_.is_backup) ANEL_TRY(verify_contents(view_, output_, report_));
-        ANEL_TRY(verify_older_text(view_, output_, untrimmed_.mark, from_, journal_begin_, progress, report_));
+        ANEL_TRY(verify_older_text(snapshot_, from_, progress, report_));
         verify_word_indexes(view_, scope_, progress, report_);
         report_discarded_text(view_.folders, report_);
         return {};
     }
 
 private:
-    /// The output may have rotated since it was opened.
-    Result<void> open_newer_files() {
-        if (untrimmed_.newest.value == 0 || !output_.has_newest()) return {};
-        auto segment = ANEL_TRY(view_.open_segment(untrimmed_.newest, Access::read));
-        if (!segment) return try_again("the newest segment was trimmed during the read");
-        return output_.open_up_to(segment->header().output);
-    }
-
     void check_identities() {
         const auto& identity = view_.file.identity();
         report_.is_backup = has_marker(view_.folders, Marker::backup).value_or(false);
@@ -73,11 +64,9 @@ private:
     }
 
     Result<void> read_checkpoint() {
-        checkpoint_ = ANEL_TRY(newest_checkpoint(view_.folders, view_.id()));
+        checkpoint_ = ANEL_TRY(snapshot_.checkpoint());
         if (checkpoint_) report_.checkpoint = checkpoint_->mark.round;
-        if (checkpoint_ ? checkpoint_->mark == untrimmed_.mark : !untrimmed_.mark) return {};
-        if (ANEL_TRY(view_.newest_mark()) != untrimmed_.mark)
-            return try_again("another checkpoint was created during the read");
+        if (checkpoint_ ? checkpoint_->mark == mark_ : !snapshot_.has_checkpoint()) return {};
         const auto damage = checkpoint_is_damaged(view_.folders).value();
         report_.add(
             {.kind = FindingKind::sessions, .text = damage.cause, .hint = hint_for(view_.folders, damage.hint).text});
@@ -86,14 +75,10 @@ private:
 
     Result<void> check_journal() {
         retained_from_ = ANEL_TRY(output_.begin());
-        SessionVerifier sessions{untrimmed_.lowest.value == 1};
-        JournalWalk segments{view_, untrimmed_.lowest};
-        Segment* newest = nullptr;
-        while (untrimmed_.newest.value != 0 && !segments.at_newest()) {
-            newest = ANEL_TRY(segments.next());
-            if (newest->number() == untrimmed_.lowest) ANEL_TRY(begin_with(*newest));
-            ANEL_TRY(check_segment(*newest, segments.at_newest(), sessions));
-        }
+        ANEL_TRY(snapshot_.walk_journal({.segment = std::bind_front(&Verifier::begin_segment, this),
+                                         .padding = std::bind_front(&Verifier::check_padding, this),
+                                         .round = std::bind_front(&Verifier::take_round, this)}));
+        Segment* newest = segment_;
         // A copy on another file system can happen to get the original's inode, so do not rely on that alone.
         const bool is_copy =
             report_.has(FindingKind::ledger_copied) || report_.is_backup || scope_ == VerifyScope::all_of_any_copy;
@@ -101,13 +86,13 @@ private:
         report_.last_round = at_.round;
         report_.last_sequence = at_.sequence;
         report_.output_bytes = at_.output_end;
-        report_.checked_from = report_.exact_from = std::max(journal_begin_.offset, retained_from_);
+        report_.checked_from = report_.exact_from = std::max(snapshot_.journal_begin().output_end, retained_from_);
         report_.awaits_recovery = newest != nullptr && (newest->from_earlier_boot() || is_torn_.value_or(false));
-        if (untrimmed_.mark && at_.round < untrimmed_.mark->round) {
+        if (at_.round < mark_.round) {
             return ledger_damaged(
                 fmt::format("the journal ends with round {}, but a checkpoint has round {}: the files in {}/.anel are "
                             "copies from different points in time",
-                            at_.round.value, untrimmed_.mark->round.value, view_.folders.path.string()),
+                            at_.round.value, mark_.round.value, view_.folders.path.string()),
                 hints::salvage(view_.folders.path));
         }
         // A single mismatched round could be a manual edit. If several rounds differ and none match, output.txt may be
@@ -117,19 +102,10 @@ private:
                 fmt::format(
                     "{}/output.txt does not match the journal at the expected offsets: something was inserted or "
                     "removed before byte {}, or the file and .anel are copies from different points in time",
-                    view_.folders.path.string(), journal_begin_.offset),
+                    view_.folders.path.string(), snapshot_.journal_begin().output_end),
                 hints::salvage(view_.folders.path, "if you have the correct file, put it back; otherwise "));
         }
         return check_end(newest);
-    }
-
-    Result<void> begin_with(Segment& lowest) {
-        // The sessions can be reconstructed only from a checkpoint at or after the start of the journal.
-        if (lowest.base_round() > report_.checkpoint.value_or(Round{})) return checkpoint_is_damaged(view_.folders);
-        at_ = ANEL_TRY(lowest.position_at(0));
-        at_.output_end = lowest.header().gap_begin;
-        journal_begin_ = {at_.round, at_.sequence, at_.output_end};
-        return {};
     }
 
     /// Checks for extra text after the last round. A running ring always writes a round's record before its text. We
@@ -178,39 +154,47 @@ private:
                header.base_offset >= header.gap_begin;
     }
 
-    Result<void> check_segment(Segment& segment, bool newest, SessionVerifier& sessions) {
-        ++report_.segments;
+    Result<void> begin_segment(Segment& segment, std::uint64_t slots) {
         const auto& header = segment.header();
+        if (std::exchange(segment_, &segment) == nullptr) {
+            // The sessions can be reconstructed only from a checkpoint at or after the start of the journal.
+            if (segment.base_round() > report_.checkpoint.value_or(Round{}))
+                return checkpoint_is_damaged(view_.folders);
+            sessions_ = SessionVerifier{header.number == 1};
+        }
+        ++report_.segments;
         if (!continues(header)) {
             return modified_externally(
                 fmt::format(".anel/journal/{} does not match the previous journal segment", header.number),
                 hints::salvage(view_.folders.path));
         }
-        auto slots = ANEL_TRY(segment.slots());
-        // The text of these rounds may be in a file that became output.txt after verification started.
-        if (slots > 0 && output_.has_newest()) ANEL_TRY(output_.open_up_to(header.output));
-        ANEL_TRY(check_filler(header, newest && slots == 0));
-        at_ = ANEL_TRY(segment.position_at(0));
-        records_.forget();
-        ANEL_TRY(compare_checkpoint(sessions));
-        const Round indexed = untrimmed_.mark && scope_ != VerifyScope::journal ? untrimmed_.mark->round : Round{};
-        auto index = at_.round < indexed ? ANEL_TRY(IndexReader::open(view_.folders, header.output)) : IndexReader{};
-        const std::uint64_t first_pending = newest ? slots : ANEL_TRY(written_slots(segment, slots)) + 1;
-        for (std::uint64_t slot = 1; slot <= slots; ++slot) {
-            const auto record = ANEL_TRY(segment.read_after(at_, records_));
-            if (!ANEL_TRY(counts(segment, slot, record))) break;
-            at_ = position_after(record.header, at_);
-            if (report_.rounds++ == 0) report_.first_round = at_.round;
-            report_.messages += record.header.count;
-            if (const auto fault =
-                    sessions.take(at_.round, {record.header.first}, record.header.count, record.changes, record.keys)) {
-                report_sessions(fmt::format("round {}: {}", at_.round.value, *fault));
-            }
-            ANEL_TRY(check_round(segment, record, slot >= first_pending));
-            if (at_.round <= indexed) ANEL_TRY(check_entry(index, header.output, index_entry(record.header, {})));
-            ANEL_TRY(compare_checkpoint(sessions));
+        const bool is_newest = segment.number() == snapshot_.newest_segment();
+        may_lack_padding_ = is_newest && slots == 0;
+        if (header.gap_begin != header.base_offset && header.gap_begin >= retained_from_) {
+            ++report_.filler_lines;
+            report_.filler_bytes += header.base_offset - header.gap_begin;
         }
+        at_ = ANEL_TRY(segment.position_at(0));
+        ANEL_TRY(compare_checkpoint());
+        index_ = at_.round < indexed_ ? ANEL_TRY(IndexReader::open(view_.folders, header.output)) : IndexReader{};
+        first_pending_ = is_newest ? slots : ANEL_TRY(written_slots(segment, slots)) + 1;
         return {};
+    }
+
+    Result<void> take_round(const JournalRound& round) {
+        const auto& record = round.record;
+        has_ended_ = has_ended_ || !ANEL_TRY(counts(*segment_, round.end.slots, record));
+        if (has_ended_) return {};
+        at_ = round.end;
+        if (report_.rounds++ == 0) report_.first_round = at_.round;
+        report_.messages += record.header.count;
+        if (const auto fault =
+                sessions_.take(at_.round, {record.header.first}, record.header.count, record.changes, record.keys)) {
+            report_sessions(fmt::format("round {}: {}", at_.round.value, *fault));
+        }
+        ANEL_TRY(check_round(*segment_, record, at_.slots >= first_pending_));
+        if (at_.round <= indexed_) ANEL_TRY(check_entry(round.file, round.entry));
+        return compare_checkpoint();
     }
 
     /// Returns how many records of a closed segment must have their text in the output. A grant may keep a record that
@@ -272,26 +256,21 @@ private:
         return {};
     }
 
-    Result<void> check_filler(const SegmentHeader& header, bool perhaps_unwritten) {
-        if (header.gap_begin == header.base_offset || header.gap_begin < retained_from_) return {};
-        ++report_.filler_lines;
-        report_.filler_bytes += header.base_offset - header.gap_begin;
-        const auto compare = [&](std::string_view part, std::uint64_t offset) -> Result<void> {
-            if (const auto found = ANEL_TRY(difference(part, offset))) {
-                is_torn_ = is_torn_.value_or(true) && offset >= untrimmed_.mark.value_or(CheckpointMark{}).output_end;
-                report_.add({FindingKind::differs, !perhaps_unwritten, header.output.number, *found});
-            }
-            return {};
-        };
-        return for_each_filler(header.gap_begin, header.base_offset, compare);
+    Result<void> check_padding(std::string_view text, std::uint64_t offset, const OutputFile& file) {
+        if (segment_->header().gap_begin < retained_from_) return {};
+        if (const auto found = ANEL_TRY(difference(text, offset))) {
+            is_torn_ = is_torn_.value_or(true) && offset >= mark_.output_end;
+            report_.add({FindingKind::differs, !may_lack_padding_, file.number, *found});
+        }
+        return {};
     }
 
-    Result<void> check_entry(IndexReader& index, const OutputFile& file, const IndexEntry& wanted) {
+    Result<void> check_entry(const OutputFile& file, const IndexEntry& wanted) {
         const auto from_record = [](const IndexEntry& one) {
             return std::tie(one.first, one.wall_us, one.output_offset, one.hash, one.count, one.text_bytes,
                             one.text_crc);
         };
-        const auto entry = ANEL_TRY(index.first_intact(wanted.round, wanted.round));
+        const auto entry = ANEL_TRY(index_.first_intact(wanted.round, wanted.round));
         if (entry && from_record(*entry) == from_record(wanted)) return {};
         report_.add({.kind = FindingKind::index_differs,
                      .file = file.number,
@@ -300,14 +279,14 @@ private:
         return {};
     }
 
-    Result<void> compare_checkpoint(SessionVerifier& sessions) {
+    Result<void> compare_checkpoint() {
         if (!checkpoint_ || checkpoint_->mark.round != at_.round || std::exchange(compared_, true)) return {};
         const auto& mark = checkpoint_->mark;
         if (mark.hash != at_.hash || mark.sequence != at_.sequence) {
             return modified_externally(fmt::format("checkpoint {} does not agree with the journal", mark.round.value),
                                        hints::salvage(view_.folders.path));
         }
-        if (auto fault = sessions.compare(checkpoint_->snapshot)) report_sessions(std::move(*fault));
+        if (auto fault = sessions_.compare(checkpoint_->snapshot)) report_sessions(std::move(*fault));
         return {};
     }
 
@@ -335,21 +314,29 @@ private:
                          offset + static_cast<std::uint64_t>(last - text.begin())};
     }
 
+    LedgerSnapshot& snapshot_;
     VerifyScope scope_;
     TextEnd from_;  ///< text before this position is skipped
-    LedgerView view_;
-    OutputReader& output_;
     VerifyReport& report_;
-    UntrimmedJournal untrimmed_;
+    const LedgerView& view_ = snapshot_.view();
+    const OutputReader& output_ = snapshot_.output();
+    const CheckpointMark& mark_ = snapshot_.mark();
+    Round indexed_ = scope_ == VerifyScope::journal ? Round{} : mark_.round;  ///< index entries are checked up to here
     std::optional<Checkpoint> checkpoint_;  ///< the newest checkpoint with readable sessions
     bool compared_ = false;
-    TextEnd journal_begin_;
-    Position at_;
+    SessionVerifier sessions_{true};
+    Position at_ = snapshot_.journal_begin();
+    bool has_ended_ = false;           ///< the remaining records are not part of the ledger
     std::uint64_t retained_from_ = 0;  ///< the output before this offset was removed
     bool has_own_text_ = false;        ///< at least one round's text is at its expected offset
     unsigned foreign_rounds_ = 0;      ///< the number of rounds that were overwritten with other text
     std::optional<bool> is_torn_;      ///< whether all mismatches could be lost writes; unset if there are none
-    ReadAhead records_;
+
+    // The segment that is being checked.
+    Segment* segment_ = nullptr;
+    IndexReader index_;
+    std::uint64_t first_pending_ = 0;  ///< from this slot on, the text may be yet to be written
+    bool may_lack_padding_ = false;
     ReadAhead text_;
     ReadAt read_ = output_.text();
 };
@@ -371,17 +358,17 @@ VerifyReport concluded(VerifyReport report, const Result<void>& pass, const std:
 
 Result<VerifyReport> verify_ledger(const LedgerView& view, OutputReader& output, VerifyScope scope,
                                    const Progress& progress, const TextEnd& from) {
-    constexpr int attempts = 20;
-    for (int attempt = 0; attempt < attempts; ++attempt) {
+    return retry_on_race([&]() -> Result<VerifyReport> {
         BadBlocks::take_files();  // a repair may have replaced those blocks since
         VerifyReport report;
-        const auto pass = Verifier{view, output, scope, from, report}.run(progress);
-        if (!pass && pass.error().code == ErrorCode::try_again) continue;
-        if (!pass && pass.error().code == ErrorCode::unsupported) return tl::unexpected{pass.error()};
+        const auto pass = LedgerSnapshot::take(view, output).and_then([&](LedgerSnapshot snapshot) {
+            return Verifier{snapshot, scope, from, report}.run(progress);
+        });
+        if (!pass && (pass.error().code == ErrorCode::try_again || pass.error().code == ErrorCode::unsupported))
+            return tl::unexpected{pass.error()};
         const auto explained = explain_findings(view, output, report);
         return concluded(std::move(report), pass ? explained : pass, view.folders.path);
-    }
-    return failure(ErrorCode::io_failed, "the journal changes faster than it can be read", "try again");
+    });
 }
 
 Result<VerifyReport> verify_ledger(const std::filesystem::path& folder, VerifyScope scope, const Progress& progress) {

@@ -13,9 +13,9 @@
 #include <optional>
 
 #include "common/base/progress.hpp"
-#include "common/files/byte_range.hpp"
-#include "features/reading/opened_ledger.hpp"
+#include "common/files/io/byte_range.hpp"
 #include "ring/core/ledger.hpp"
+#include "ring/ledger/opened_ledger.hpp"
 
 namespace anel {
 

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "common/files/bad_blocks.hpp"
-#include "common/files/errors.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/io/bad_blocks.hpp"
 #include "common/reading/source.hpp"
 #include "common/text/plural.hpp"
 #include "features/repair/backup_contents.hpp"
@@ -27,7 +27,7 @@ public:
     Result<void> check(const TextPart& part, bool must_have_sum) {
         const auto [begin, end] = part.bytes;
         const std::uint64_t present_end = std::clamp(file_end_, begin, end);
-        if (present_end < end || !part.crc) {
+        if (present_end < end || !part.crc || !must_have_sum) {
             if (must_have_sum) add(FindingKind::unchecked, {begin, present_end}, part);
             add(FindingKind::lost, {present_end, end}, part);
         } else if (!part.matches(ANEL_TRY(crc_of_text(ahead_, read_, part.bytes))) &&
@@ -101,11 +101,10 @@ std::string heal_command(const std::filesystem::path& folder) {
 Result<void> verify_manifest(const Folders& folders, const OutputReader& output, const TextEnd& from,
                              VerifyReport& report) {
     const auto& manifest = output.manifest();
-    const auto names = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
+    const auto names = ANEL_TRY(folders.data.names());
     for (const auto& name : names) {
         const auto number = rotated_number(name).value_or(0);
-        if (number == 0 || !ANEL_TRY(output.is_expired(number)) || !status_at(folders.data.get(), name.c_str()))
-            continue;
+        if (number == 0 || !ANEL_TRY(output.is_expired(number)) || !folders.data.find(name)) continue;
         report.add({.kind = FindingKind::file_expired,
                     .is_fault = false,
                     .text = name + " was restored after retention had removed it, so Anel ignores it",
@@ -160,20 +159,17 @@ Result<void> verify_manifest(const Folders& folders, const OutputReader& output,
     return {};
 }
 
-Result<void> verify_older_text(const LedgerView& view, const OutputReader& output,
-                               const std::optional<CheckpointMark>& mark, const TextEnd& from,
-                               const TextEnd& journal_begin, const Progress& progress, VerifyReport& report) {
+Result<void> verify_older_text(const LedgerSnapshot& snapshot, const TextEnd& from, const Progress& progress,
+                               VerifyReport& report) {
+    const auto& output = snapshot.output();
     const auto retained_from = ANEL_TRY(output.begin());
-    const auto gaps = mark.value_or(CheckpointMark{}).gaps;
+    const auto& journal = snapshot.journal_begin();
+    const TextEnd until{journal.round, journal.sequence, journal.output_end};
     for (const auto& file : output.manifest()) {
-        if (file.base < retained_from || file.base > journal_begin.offset) continue;
+        if (file.base < retained_from || file.base > until.offset) continue;
         if (output.end_of(file.number) < from.offset) continue;
+        // If retention deletes the file and its index from here on, explain_findings() drops what we make of that.
         const bool is_newest = file.number == output.newest().number;
-        const bool is_older = output.end_of(file.number) <= journal_begin.offset;
-        const auto end = is_older ? end_before(output.manifest().after(file.number)) : journal_begin;
-        // Open the index first. Retention deletes it after the output file, so if the file still exists below,
-        // retention cannot have deleted the index before we opened it.
-        auto index = ANEL_TRY(IndexReader::open(view.folders, file));
         const auto size =
             is_newest ? std::optional{ANEL_TRY(output.size()) - file.base} : ANEL_TRY(output.size_of(file));
         if (!size) continue;
@@ -182,8 +178,8 @@ Result<void> verify_older_text(const LedgerView& view, const OutputReader& outpu
         bool is_index_intact = true;
         const auto check = [&](const TextPart& part) {
             if (part.entry) indexed += part.entry->count;
-            progress("checking", part.bytes.end - retained_from, journal_begin.offset - retained_from);
-            return text.check(part, mark.has_value());
+            progress("checking", part.bytes.end - retained_from, until.offset - retained_from);
+            return text.check(part, snapshot.has_checkpoint());
         };
         const auto bad_entry = [&](Round round) {
             is_index_intact = false;
@@ -191,18 +187,13 @@ Result<void> verify_older_text(const LedgerView& view, const OutputReader& outpu
                 {.kind = FindingKind::index_lost, .file = file.number, .first_round = round, .last_round = round});
             return Result<void>{};
         };
-        auto rest = file;
-        if (from.offset > file.base) {
-            rest = {.base = from.offset, .base_round = from.round.value, .base_sequence = from.sequence};
-        }
-        ANEL_TRY(walk_index(index, rest, {std::min(end.round, journal_begin.round), end.sequence, end.offset}, gaps,
-                            {check, bad_entry}));
+        ANEL_TRY(snapshot.for_each_part(file, until, {check, bad_entry}, from));
         // A round that was given up has an empty index entry, but its sequences stay used.
-        const auto accounted_for = rest.base_sequence.value + indexed;
-        if (is_index_intact && end.sequence.value > accounted_for)
-            report.given_up += end.sequence.value - accounted_for;
+        const auto last = snapshot.end_of(file, until).sequence;
+        const auto accounted_for = (from.offset > file.base ? from.sequence : file.base_sequence).value + indexed;
+        if (is_index_intact && last.value > accounted_for) report.given_up += last.value - accounted_for;
     }
-    if (mark) report.checked_from = std::max(retained_from, std::min(from.offset, journal_begin.offset));
+    if (snapshot.has_checkpoint()) report.checked_from = std::max(retained_from, std::min(from.offset, until.offset));
     return {};
 }
 

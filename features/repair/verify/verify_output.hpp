@@ -5,6 +5,7 @@
 #pragma once
 
 #include "features/repair/verify/verify.hpp"
+#include "ring/ledger/snapshot.hpp"
 
 namespace anel {
 
@@ -17,10 +18,8 @@ namespace anel {
                                            VerifyReport& report);
 
 /// Checks the text and index between `from` and the start of the journal, skipping deleted files.
-[[nodiscard]] Result<void> verify_older_text(const LedgerView& view, const OutputReader& output,
-                                             const std::optional<CheckpointMark>& mark, const TextEnd& from,
-                                             const TextEnd& journal_begin, const Progress& progress,
-                                             VerifyReport& report);
+[[nodiscard]] Result<void> verify_older_text(const LedgerSnapshot& snapshot, const TextEnd& from,
+                                             const Progress& progress, VerifyReport& report);
 
 /// Mentions any text that recovery has removed from the output, unless the report already does.
 void report_discarded_text(const Folders& folders, VerifyReport& report);

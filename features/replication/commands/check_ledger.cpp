@@ -1,8 +1,7 @@
 #include "features/replication/commands/check_ledger.hpp"
 
-#include "common/files/privilege.hpp"
 #include "features/replication/replica/own_log.hpp"
-#include "ring/ledger/journal/ledger_file.hpp"
+#include "ring/ledger/ledger_file.hpp"
 
 namespace anel::command::doctor {
 namespace {
@@ -23,8 +22,7 @@ std::optional<Mismatch> mismatch_in(const std::string& data, const std::string& 
 Finding check_ledger(const Settings& settings) {
     const auto engine = engine_address_of(settings);
     const auto where = hide_passwords(settings.ledger);
-    // Run as the invoking user, because this reads that user's credential files.
-    const auto found = as_caller([&] { return check_servers(engine); });
+    const auto found = check_servers(engine);
     if (!found) return {Level::fail, "ledger", where, found.error().message()};
     if (const auto mismatch = mismatch_in(settings.data, engine.name, found->ledger)) {
         return {mismatch->passes ? Level::warn : Level::fail, "ledger", where,

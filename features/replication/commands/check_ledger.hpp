@@ -6,6 +6,7 @@
 namespace anel::command::doctor {
 
 /// Checks that a replicated ledger's servers meet Anel's requirements, and that the data folder belongs to that ledger.
+/// Call this before entering the data folder, because it reads the caller's credentials.
 [[nodiscard]] Finding check_ledger(const Settings& settings);
 
 }  // namespace anel::command::doctor

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/files/bytes.hpp"
+#include "common/files/io/bytes.hpp"
 #include "common/hash/crc32c.hpp"
 #include "common/hash/xxh3.hpp"
 

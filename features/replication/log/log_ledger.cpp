@@ -8,7 +8,7 @@
 
 #include "common/base/thread_name.hpp"
 #include "common/base/try.hpp"
-#include "common/files/errors.hpp"
+#include "common/files/data_folder/errors.hpp"
 #include "features/replication/log/log_search.hpp"
 #include "features/replication/replica/replica_folder.hpp"
 #include "ring/ledger/markers.hpp"

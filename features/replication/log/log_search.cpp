@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "common/base/try.hpp"
-#include "common/files/env.hpp"
+#include "common/files/io/env.hpp"
 
 namespace anel {
 namespace {

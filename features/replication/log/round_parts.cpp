@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "common/files/env.hpp"
+#include "common/files/io/env.hpp"
 
 namespace anel {
 namespace {

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "features/replication/log/log_entry.hpp"
-#include "ring/ledger/journal/record.hpp"
+#include "ring/ledger/record.hpp"
 
 namespace anel {
 

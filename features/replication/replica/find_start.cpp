@@ -4,7 +4,7 @@
 
 #include "common/base/try.hpp"
 #include "common/text/plural.hpp"
-#include "features/reading/durable_rounds.hpp"
+#include "ring/ledger/durable_rounds.hpp"
 
 namespace anel {
 namespace {

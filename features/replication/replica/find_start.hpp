@@ -8,7 +8,7 @@
 
 #include "features/replication/engine.hpp"
 #include "features/replication/log/log_search.hpp"
-#include "ring/ledger/journal/record.hpp"
+#include "ring/ledger/record.hpp"
 
 namespace anel {
 

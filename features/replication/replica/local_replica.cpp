@@ -3,14 +3,14 @@
 #include <fmt/format.h>
 
 #include "common/base/try.hpp"
-#include "common/files/errors.hpp"
-#include "common/files/privilege.hpp"
-#include "common/files/remove_tree.hpp"
-#include "features/reading/opened_ledger.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/data_folder/remove_tree.hpp"
+#include "common/files/users/privilege.hpp"
 #include "features/repair/backup_commit.hpp"
 #include "features/repair/repair.hpp"
 #include "features/replication/replica/replica_folder.hpp"
 #include "ring/ledger/check_start.hpp"
+#include "ring/ledger/opened_ledger.hpp"
 
 namespace anel {
 namespace {
@@ -52,7 +52,7 @@ Result<bool> LocalReplica::take_over() const {
     ANEL_TRY(put_marker(opened.folders, Marker::replica));
     const auto taken = ANEL_TRY(repair(adoption_options(options_.folder, options_.boot)));
     if (!taken.old_ledger) return false;
-    (void)remove_tree(options_.folder, *taken.old_ledger);  // the new ledger has the same contents
+    (void)remove_tree(opened.folders.data, *taken.old_ledger);  // the new ledger has the same contents
     return true;
 }
 
@@ -84,7 +84,7 @@ Result<void> LocalReplica::start() {
     auto history = ANEL_TRY(ledger_->read(Round{}));
     segment_ = history.tip.segment;
     if (ANEL_TRY(ledger_->ends_with_empty_segment())) {
-        ANEL_TRY(fsync_folder(folders().journal.get(), ".anel/journal"));
+        ANEL_TRY(folders().journal.sync());
     } else {
         segment_ = ANEL_TRY(ledger_->grant(history.tip.epoch)).segment;
     }

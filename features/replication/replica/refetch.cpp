@@ -1,10 +1,10 @@
 #include "features/replication/replica/refetch.hpp"
 
 #include "common/base/try.hpp"
-#include "features/reading/opened_ledger.hpp"
 #include "features/repair/record_repair.hpp"
 #include "features/replication/log/log_search.hpp"
 #include "features/replication/log/round_parts.hpp"
+#include "ring/ledger/opened_ledger.hpp"
 
 namespace anel {
 namespace {
@@ -27,14 +27,14 @@ Result<Bytes> fetch_record(ReplicatedLog& log, const Position& before) {
 
 Result<std::vector<Round>> refetch_damaged_rounds(const std::filesystem::path& folder,
                                                   const std::function<Result<ReplicatedLog*>()>& connect) {
-    const auto replica = open_to_read(folder);
+    auto replica = open_to_read(folder);
     if (!replica) return std::vector<Round>{};
     ReplicatedLog* log = nullptr;
     const auto from_log = [&](const Position& before, BytesView) -> Result<Bytes> {
         if (log == nullptr) log = ANEL_TRY(connect());
         return log != nullptr ? fetch_record(*log, before) : Bytes{};
     };
-    return repair_records(replica->view(), replica->output, from_log);
+    return repair_records(replica->folders, ANEL_TRY(plan_record_repair(replica->view(), replica->output, from_log)));
 }
 
 }  // namespace anel

@@ -1,6 +1,7 @@
 #include "features/replication/replica/replica_folder.hpp"
 
 #include "common/base/try.hpp"
+#include "features/repair/backup_contents.hpp"
 
 namespace anel {
 
@@ -14,12 +15,15 @@ RepairOptions adoption_options(const std::filesystem::path& folder, std::optiona
 }
 
 Result<bool> is_whole_copy(const std::filesystem::path& folder, std::optional<BootId> boot) {
-    auto options = adoption_options(folder, boot);
-    options.dry_run = true;
-    auto found = repair(options);
+    auto ledger = open_to_read(folder);
+    if (ledger && boot) ledger->boot = *boot;
+    const auto found =
+        ledger.and_then([](OpenedLedger& opened) { return verify_ledger(opened.view(), opened.output); });
+    const auto error = found ? found->failure : found.error();
     // An I/O error does not mean that the copy is damaged.
-    if (!found && found.error().code == ErrorCode::io_failed) return forward_error(found);
-    return found && found->is_whole_copy();
+    if (error && error->code == ErrorCode::io_failed) return tl::unexpected{*error};
+    return !error && check_restorable(*found) && !found->has(FindingKind::unreadable) &&
+           RepairReport{*found}.is_whole_copy();
 }
 
 Error with_hint_for_replica(Error error) {

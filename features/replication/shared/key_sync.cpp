@@ -11,8 +11,8 @@
 #include "common/base/random_number.hpp"
 #include "common/base/thread_name.hpp"
 #include "common/base/try.hpp"
+#include "common/files/io/boot_id.hpp"
 #include "common/os/log.hpp"
-#include "ring/ledger/journal/segment.hpp"
 
 namespace anel {
 namespace {
@@ -29,8 +29,8 @@ constexpr std::chrono::seconds startup_grace_period{2};
 /// have the same id, or run on clones of the same folder or disk.
 Result<std::uint64_t> index_of(const Folders& folders) {
     const auto boot = ANEL_TRY(this_boot());
-    const auto status = ANEL_TRY(status_of(folders.data.get(), "the data folder"));
-    const auto identity = ANEL_TRY(identity_of(folders.data.get(), "the data folder"));
+    const auto status = ANEL_TRY(folders.data.status());
+    const auto identity = ANEL_TRY(folders.data.identity());
     return std::hash<std::string>{}(fmt::format("{} {} {} {}", std::string_view{boot.data(), boot.size()},
                                                 status.device, identity.inode, identity.created_ns));
 }
@@ -90,7 +90,7 @@ Result<void> KeySync::read_folder() {
         return {};
     }
     if (!ANEL_TRY(keys_are_needed(folders_))) return {};
-    const auto published = read_certificate(folders_.path / ledger_folder / server_public, O_NONBLOCK);
+    const auto published = read_stored_certificate(folders_.path / ledger_folder / server_public);
     const auto server = published ? published->public_key : ANEL_TRY(server_certificate(folders_)).public_key;
     initial_keys_.entries[server] = {std::string{closing_entry}, server};
     const auto clients = ANEL_TRY(client_files(folders_));

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "common/base/thread_name.hpp"
+#include "common/files/io/retry.hpp"
 #include "common/reading/named_reader.hpp"
 #include "common/text/lines.hpp"
 #include "features/reading/reader_names.hpp"
@@ -69,31 +70,33 @@ ReadResult<std::unique_lock<std::mutex>> ReaderHomes::admit(const CommitCursor& 
 
 Result<std::optional<NodeId>> ReaderHomes::update(const std::string& name, bool claims_name) {
     const auto readers = ANEL_TRY(list_readers(folders_));
-    const auto identity = ANEL_TRY(identity_of(folders_.anel.get(), ledger_folder));
+    const auto identity = ANEL_TRY(folders_.anel.identity());
     // The inode number alone is not unique, because `.anel` gets the same number on every new volume. Combine it with
     // the creation time, or with the node id if the file system does not record creation times.
     const auto created = identity.created_ns != 0 ? identity.created_ns : self_.value;
     const ReaderHome own{fmt::format("{:x}.{:x}", identity.inode, created), self_};
-    for (int attempt = 0; attempt < attempts_max; ++attempt) {
-        const auto seen = ANEL_TRY(list_.read());
-        auto homes = parse_homes(seen.text);
-        std::erase_if(homes, [&](const auto& one) { return one.second.folder == own.folder; });
-        for (const auto& reader : readers) {
-            // Update entries that have our node id, because a folder's identity changes when it is moved. If a reader
-            // exists on two nodes, keep the entry of the node that registered it first.
-            auto& home = homes.try_emplace(reader.name, own).first->second;
-            if (home.node == self_) home = own;
-        }
-        const auto found = homes.find(name);
-        const bool is_elsewhere = found != homes.end() && found->second.folder != own.folder;
-        if (claims_name && !is_elsewhere) homes[name] = own;
-        // When looking up a reader, write the list back even if it is unchanged. Reads can be stale, and only a
-        // successful compare-and-set proves that we read the latest list.
-        const auto text = homes_text(homes);
-        if ((!name.empty() || text != seen.text) && !ANEL_TRY(list_.replace(seen.position, text))) continue;
-        return is_elsewhere ? std::optional{found->second.node} : std::nullopt;
-    }
-    return failure(ErrorCode::unreachable, "the list of named readers changes faster than it can be read");
+    return retry_on_race(
+        [&]() -> Result<std::optional<NodeId>> {
+            const auto seen = ANEL_TRY(list_.read());
+            auto homes = parse_homes(seen.text);
+            std::erase_if(homes, [&](const auto& one) { return one.second.folder == own.folder; });
+            for (const auto& reader : readers) {
+                // Update entries that have our node id, because a folder's identity changes when it is moved. If a reader
+                // exists on two nodes, keep the entry of the node that registered it first.
+                auto& home = homes.try_emplace(reader.name, own).first->second;
+                if (home.node == self_) home = own;
+            }
+            const auto found = homes.find(name);
+            const bool is_elsewhere = found != homes.end() && found->second.folder != own.folder;
+            if (claims_name && !is_elsewhere) homes[name] = own;
+            // When looking up a reader, write the list back even if it is unchanged. Reads can be stale, and only a
+            // successful compare-and-set proves that we read the latest list.
+            const auto text = homes_text(homes);
+            if ((!name.empty() || text != seen.text) && !ANEL_TRY(list_.replace(seen.position, text)))
+                return try_again("the list of named readers changes faster than it can be read");
+            return is_elsewhere ? std::optional{found->second.node} : std::nullopt;
+        },
+        [](const Error& last) { return failure(ErrorCode::unreachable, last.cause); });
 }
 
 }  // namespace anel

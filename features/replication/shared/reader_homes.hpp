@@ -10,7 +10,7 @@
 #include <mutex>
 #include <thread>
 
-#include "common/files/folder.hpp"
+#include "common/files/data_folder/folders.hpp"
 #include "common/reading/source.hpp"
 #include "features/replication/shared/shared_value.hpp"
 

@@ -2,7 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "common/files/file_lock.hpp"
+#include "common/files/io/file_lock.hpp"
+#include "common/files/io/retry.hpp"
 #include "common/text/lines.hpp"
 #include "ring/ledger/markers.hpp"
 
@@ -24,21 +25,23 @@ std::optional<OutputRotation> parse_rotation(std::string_view text) {
 }  // namespace
 
 Result<void> share_rotation(SharedValue& value, const Folders& folders) {
-    const auto lock = ANEL_TRY(lock_out_other_writers(folders.anel.get()));
+    const auto lock = ANEL_TRY(lock_out_other_writers(folders.anel));
     const auto own = ANEL_TRY(read_settings(folders));
     const bool is_new = ANEL_TRY(has_marker(folders, Marker::new_rotation));
-    for (int attempt = 0; attempt < attempts_max; ++attempt) {
-        const auto seen = ANEL_TRY(value.read());
-        const auto of_ring = parse_rotation(seen.text);
-        auto agreed = own;
-        if (of_ring && !is_new && of_ring != own.rotation_in_force()) agreed.rotation = *of_ring;
-        // This folder's retention limits may require a different rotation size or interval from the ring's.
-        const auto wanted = agreed.rotation_in_force();
-        if (wanted != of_ring && !ANEL_TRY(value.replace(seen.position, rotation_text(wanted)))) continue;
-        if (agreed != own) ANEL_TRY(replace_settings(folders, agreed));
-        return remove_marker(folders, Marker::new_rotation);
-    }
-    return failure(ErrorCode::unreachable, "the ring's rotation settings change faster than they can be read");
+    return retry_on_race(
+        [&]() -> Result<void> {
+            const auto seen = ANEL_TRY(value.read());
+            const auto of_ring = parse_rotation(seen.text);
+            auto agreed = own;
+            if (of_ring && !is_new && of_ring != own.rotation_in_force()) agreed.rotation = *of_ring;
+            // This folder's retention limits may require a different rotation size or interval from the ring's.
+            const auto wanted = agreed.rotation_in_force();
+            if (wanted != of_ring && !ANEL_TRY(value.replace(seen.position, rotation_text(wanted))))
+                return try_again("the ring's rotation settings change faster than they can be read");
+            if (agreed != own) ANEL_TRY(replace_settings(folders, agreed));
+            return remove_marker(folders, Marker::new_rotation);
+        },
+        [](const Error& last) { return failure(ErrorCode::unreachable, last.cause); });
 }
 
 }  // namespace anel

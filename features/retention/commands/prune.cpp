@@ -6,8 +6,8 @@
 
 #include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
-#include "common/files/file_lock.hpp"
-#include "common/files/folder_lock.hpp"
+#include "common/files/data_folder/folder_lock.hpp"
+#include "common/files/io/file_lock.hpp"
 #include "common/os/clock.hpp"
 #include "common/reading/source.hpp"
 #include "common/text/plural.hpp"
@@ -67,8 +67,8 @@ Result<PruneReport> prune_manually(const PruneFlags& flags, RetentionLimits limi
     ANEL_TRY(open_inner_folders(locked));
     // A restore or an upload copies a backup file by file, so no file may disappear meanwhile.
     if (flags.dry_run || !ANEL_TRY(has_marker(locked, Marker::backup))) {
-        ANEL_TRY(share_folder_lock(locked.data.get(), locked));
-    } else if (lock_file(locked.data.get(), LockKind::exclusive) == Lock::busy) {
+        ANEL_TRY(share_folder_lock(locked.data, locked));
+    } else if (locked.data.lock(LockKind::exclusive) == Lock::busy) {
         return unusable(flags.folder + " is being updated, restored or uploaded", "try again when that has finished");
     }
     // A rotated file cannot be deleted until a checkpoint covers it. Wait briefly for that checkpoint, in case the user

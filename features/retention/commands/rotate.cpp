@@ -10,7 +10,7 @@
 #include "common/base/random_number.hpp"
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/users/privilege.hpp"
 #include "common/protocol/client_protocol.hpp"
 #include "features/command_support/chosen_ring.hpp"
 #include "features/command_support/this_machine.hpp"

@@ -5,12 +5,11 @@
 
 #include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
-#include "common/files/file_lock.hpp"
-#include "common/files/folder_lock.hpp"
+#include "common/files/data_folder/folder_lock.hpp"
+#include "common/files/io/file_lock.hpp"
 #include "common/os/clock.hpp"
 #include "common/text/plural.hpp"
 #include "features/command_support/this_machine.hpp"
-#include "features/reading/opened_ledger.hpp"
 #include "features/reading/read_only_backup.hpp"
 #include "features/retention/commands/commands.hpp"
 #include "features/retention/commands/servers_copy.hpp"
@@ -19,6 +18,7 @@
 #include "features/settings/settings_json.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/markers.hpp"
+#include "ring/ledger/opened_ledger.hpp"
 #include "ring/ledger/register_files.hpp"
 
 namespace anel::command {
@@ -62,11 +62,11 @@ std::string text_of(const DueText& due) {
 Result<SettingsChange> change_settings(const SettingsFlags& flags) {
     const auto ledger = ANEL_TRY(open_to_read(flags.folder));
     const auto& folders = ledger.folders;
-    Descriptor lock;
+    File lock;
     if (!flags.values.empty()) {
         ANEL_TRY(check_not_backup(folders));
-        ANEL_TRY(share_folder_lock(folders.data.get(), folders));
-        lock = ANEL_TRY(lock_out_other_writers(folders.anel.get()));
+        ANEL_TRY(share_folder_lock(folders.data, folders));
+        lock = ANEL_TRY(lock_out_other_writers(folders.anel));
     }
     SettingsChange change{.format = ledger.file.identity().format, .is_replica = ANEL_TRY(is_replica(folders))};
     change.after = change.before = ANEL_TRY(read_settings(folders));

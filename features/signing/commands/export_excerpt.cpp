@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "common/cli/console.hpp"
-#include "common/files/durable_file.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/io/durable_file.hpp"
+#include "common/files/users/privilege.hpp"
 #include "features/backup/claim.hpp"
 #include "features/command_support/progress_line.hpp"
 #include "features/reading/commands/read_exit_code.hpp"
@@ -73,7 +73,6 @@ ReadResult<CoveringFiles> choose_files(FolderReader& reader, const ExcerptReques
 /// Returns the signer's heads from the one that ends before the first file to the one that ends with the last file.
 Result<std::vector<signing::HeadFile>> choose_heads(const std::filesystem::path& folder,
                                                     const CoveringFiles& covering) {
-    const AsCaller caller;
     const Sequence before = covering.files.front().base_sequence;
     // The signer makes a file's last head permanent only when the next message arrives. Until then, it is the newest.
     const auto newest = signing::read_head(folder / signing::newest_head_name, nullptr);
@@ -101,11 +100,11 @@ Result<std::vector<signing::HeadFile>> choose_heads(const std::filesystem::path&
 
 Result<Folders> make_excerpt_folder(const std::filesystem::path& target) {
     ANEL_TRY(add_target_folder(target));
-    const PermissionsFor writing{target};
-    if (const auto error = make_durable_folder(target))
-        return failure(ErrorCode::bad_configuration, fmt::format("{}: {}", target.string(), error.message()));
+    if (const auto created = Folder::create(target); !created)
+        return failure(ErrorCode::bad_configuration,
+                       fmt::format("{}: {}", target.string(), reason_of(created.error())));
     auto folders = ANEL_TRY(open_folder_to_read(target));
-    if (std::ranges::all_of(ANEL_TRY(list_names(folders.data.get(), target.native())), is_placeholder)) return folders;
+    if (std::ranges::all_of(ANEL_TRY(folders.data.names()), is_placeholder)) return folders;
     return failure(ErrorCode::bad_configuration,
                    fmt::format("{} is not empty; specify a new or empty folder", target.string()));
 }
@@ -115,30 +114,26 @@ Result<void> copy_output_file(const OutputReader& output, const OutputFile& file
     const auto name = rotated_name(file.number);
     if (!ANEL_TRY(output.size_of(file))) return failure(ErrorCode::io_failed, name + " is missing");
     const auto archive = output.archive_of(file);
-    const auto read = [&](std::span<std::byte> into, std::uint64_t at) {
-        return as_owner([&] { return output.read(into, file.base + at); });
-    };
-    const PermissionsFor writing{to.path};
-    if (archive) return copy_whole(*archive, to.data.get(), archive_name(file.number));
-    return copy_bytes(read, output.end_of(file.number) - file.base, {}, to.data.get(), name, permissions);
+    const auto read = [&](std::span<std::byte> into, std::uint64_t at) { return output.read(into, file.base + at); };
+    if (archive) return copy_whole(*archive, to.data, archive_name(file.number));
+    return copy_bytes(read, output.end_of(file.number) - file.base, {}, to.data, name, permissions);
 }
 
 Result<void> copy_heads(const std::vector<signing::HeadFile>& heads, const Folders& to) {
-    const AsCaller caller;
-    const auto top = ANEL_TRY(make_folder(to, to.data.get(), excerpt_heads_folder));
-    const auto write = [&](int folder, const std::filesystem::path& path, const std::string& text) {
+    const auto top = ANEL_TRY(make_folder(to, to.data, excerpt_heads_folder));
+    const auto write = [&](const Folder& folder, const std::filesystem::path& path, const std::string& text) {
         const auto name = path.filename().string();
-        return create_file(folder, name, {.kind = "head", .what = name, .sweeps = false}, {as_bytes(text)});
+        return create_file(folder, name, {.kind = "head", .sweeps = false}, {as_bytes(text)});
     };
     for (const auto& [path, head] : heads) {
         if (!signing::is_signers_own(path)) {
-            ANEL_TRY(write(top.get(), path, head.note));
+            ANEL_TRY(write(top, path, head.note));
             continue;
         }
-        const auto month = ANEL_TRY(make_folder(to, top.get(), path.parent_path().filename().c_str()));
-        ANEL_TRY(write(month.get(), path, head.note));
+        const auto month = ANEL_TRY(make_folder(to, top, path.parent_path().filename()));
+        ANEL_TRY(write(month, path, head.note));
         if (const auto tree = signing::read_tree(path, head)) {
-            ANEL_TRY(write(month.get(), std::filesystem::path{path}.replace_extension(signing::frontier_extension),
+            ANEL_TRY(write(month, std::filesystem::path{path}.replace_extension(signing::frontier_extension),
                            signing::hash_lines(tree->frontier())));
         }
     }
@@ -156,7 +151,6 @@ Result<signing::ExcerptReport> make_excerpt(const ExcerptRequest& request, const
         ANEL_TRY(copy_output_file(output, file, target));
     }
     ANEL_TRY(copy_heads(heads, target));
-    const PermissionsFor checking{request.target};
     const auto excerpt = ANEL_TRY(open_excerpt(request.target));
     if (!excerpt) return failure(ErrorCode::io_failed, request.target.string() + " was changed during the export");
     return signing::audit_excerpt(*excerpt, request.target / excerpt_heads_folder, nullptr, progress.callback());

@@ -4,7 +4,6 @@
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
-#include "common/files/privilege.hpp"
 #include "common/reading/tailer.hpp"
 #include "common/text/lines.hpp"
 #include "common/text/plural.hpp"
@@ -19,7 +18,6 @@ namespace {
 
 /// Waits for a head that covers the message, because messages are signed shortly after they are acked.
 Result<signing::Prover> await_head(const ProveFlags& flags, std::uint64_t sequence) {
-    const AsCaller caller;
     constexpr double polls_per_second = 10;
     for (int polls = 0;; ++polls) {
         auto prover = ANEL_TRY(signing::Prover::open(flags.heads, {sequence}));
@@ -35,7 +33,7 @@ Result<signing::Prover> await_head(const ProveFlags& flags, std::uint64_t sequen
 }
 
 ReadResult<signing::Proof> make_proof(MessageSource& source, signing::Prover& prover) {
-    while (const auto range = as_caller([&] { return prover.next_range(); })) {
+    while (const auto range = prover.next_range()) {
         for (Tailer tailer{source, {.start = range->first, .last = range->last}}; !tailer.is_done();) {
             const auto rounds = ANEL_TRY(tailer.next(std::chrono::seconds{1}));
             for (const auto& round : rounds) ANEL_TRY(prover.take(round));
@@ -87,8 +85,7 @@ int prove_consistency(ProveFlags flags) {
     if (proof.old_size > 0 && proof.old_size < head->size) {
         const auto chosen = open_source(flags.where, flags.key_file);
         if (!chosen) return fail("prove", chosen.error());
-        auto prover = as_caller(
-            [&] { return signing::Prover::open(flags.heads, {head->origin.first.value + proof.old_size}, *head); });
+        auto prover = signing::Prover::open(flags.heads, {head->origin.first.value + proof.old_size}, *head);
         if (!prover) return fail("prove", prover.error());
         const auto first_new = make_proof(*chosen->source, *prover);
         if (!first_new) return fail("prove", first_new.error().text, read_exit_code(first_new.error()));

@@ -4,8 +4,8 @@
 
 #include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
-#include "common/files/durable_file.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/io/durable_file.hpp"
+#include "common/files/users/privilege.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/systemd.hpp"
 #include "common/reading/named_reader.hpp"
@@ -27,10 +27,15 @@ Result<void> make_signing_key(const SignFlags& flags) {
         return failure(ErrorCode::bad_configuration,
                        fmt::format("{} already exists, and will not be overwritten", path), "name another file");
     };
-    if (ANEL_TRY(is_named(AT_FDCWD, public_file))) return already_exists(public_file);
+    const auto folder = ANEL_TRY(Folder::open_parent_of(secret_file));
+    const auto name = std::filesystem::path{secret_file}.filename().string();
+    const auto create = [&](const std::string& file, const std::string& line, mode_t mode) {
+        return create_file(folder, file, {.kind = file, .mode = mode}, {as_bytes(line + "\n")});
+    };
+    if (ANEL_TRY(folder.has(name + ".pub"))) return already_exists(public_file);
     const auto public_text = key.public_key().text();
-    if (!ANEL_TRY(create_file(secret_file, key.secret_text() + "\n", 0600))) return already_exists(flags.signing_key);
-    if (!ANEL_TRY(create_file(public_file, public_text + "\n", 0644))) return already_exists(public_file);
+    if (!ANEL_TRY(create(name, key.secret_text(), 0600))) return already_exists(flags.signing_key);
+    if (!ANEL_TRY(create(name + ".pub", public_text, 0644))) return already_exists(public_file);
     if (flags.json) print_json_line({{"public_key", public_text}});
     else fmt::print("{}\n", public_text);
     return {};
@@ -41,7 +46,6 @@ Result<signing::Signer> open_signer(const SignFlags& flags) {
     if (flags.heads.empty()) return refuse("--heads is required; see anel sign --help");
     if (flags.first.value_or(1) < 1) return invalid_value("--first", *flags.first, "at least 1");
     ANEL_TRY(check_reader_name(flags.reader));
-    const AsCaller caller;
     const auto key_text = signing::read_whole(ANEL_TRY(add_target_file(flags.signing_key)));
     const auto key = signing::SigningKey::parse(key_text.value_or(""));
     if (!key) {
@@ -50,8 +54,8 @@ Result<signing::Signer> open_signer(const SignFlags& flags) {
                         key_text ? flags.signing_key + ": it is not a signing key" : key_text.error().message()));
     }
     ANEL_TRY(add_target_folder(flags.heads));
-    if (const auto error = make_durable_folder(flags.heads)) {
-        return refuse(fmt::format("--heads {}: {}", flags.heads, error.message()));
+    if (const auto created = Folder::create(flags.heads); !created) {
+        return refuse(fmt::format("--heads {}: {}", flags.heads, reason_of(created.error())));
     }
     auto signer = ANEL_TRY(signing::Signer::open(flags.heads, *key));
     const auto& newest = signer.newest();

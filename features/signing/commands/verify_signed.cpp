@@ -5,7 +5,7 @@
 #include <filesystem>
 
 #include "common/cli/console.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/users/privilege.hpp"
 #include "common/protocol/limits.hpp"
 #include "features/command_support/progress_line.hpp"
 #include "features/repair/commands/report_json.hpp"
@@ -158,9 +158,8 @@ int verify_excerpt(const VerifyFlags& flags, const Excerpt& excerpt, const signi
 int audit_folder(const VerifyFlags& flags, const std::string& folder, const signing::PublicKey& key) {
     auto report = verify_with_settings(folder, VerifyScope::all_of_any_copy);
     // The heads prove that a ledger existed, so a missing ledger means that all signed messages are lost.
-    std::error_code ignored;
     const bool is_lost = !report && report.error().code == ErrorCode::folder_unusable &&
-                         std::filesystem::is_directory(reachable(folder), ignored);
+                         find_file(folder).value_or(FileStatus{}).is_folder();
     if (is_lost) {
         VerifyReport lost;
         lost.add({.text = report.error().cause});

@@ -12,7 +12,7 @@
 #include <fstream>
 #include <thread>
 
-#include "common/files/privilege.hpp"
+#include "common/files/users/permission_scope.hpp"
 
 namespace anel::command {
 namespace {
@@ -53,7 +53,7 @@ std::vector<char*> pointers(std::vector<std::string>& texts) {
 }  // namespace
 
 Result<void> Children::start(const Spec& spec) {
-    const AsCaller caller;  // each node drops its own privileges
+    const PermissionScope caller{User::caller};  // each node drops its own privileges
     if (::access(spec.arguments.front().c_str(), X_OK) != 0) {
         return failure(ErrorCode::io_failed,
                        fmt::format("cannot start {}: {}", spec.arguments.front(), std::strerror(errno)));
@@ -91,7 +91,7 @@ void Children::reap(const std::function<void(const Child&)>& each) {
 }
 
 void Children::read_logs(const std::function<void(const Child&, const std::string&)>& each) {
-    const AsCaller caller;
+    const PermissionScope caller{User::caller};
     for (auto& child : children_) {
         std::ifstream log{child.log};
         log.seekg(static_cast<std::streamoff>(child.log_offset));

@@ -10,9 +10,9 @@
 #include <memory>
 
 #include "anel/client.hpp"
-#include "common/base/descriptor.hpp"
 #include "common/base/random_number.hpp"
 #include "common/cli/console.hpp"
+#include "common/files/io/file.hpp"
 #include "common/os/clock.hpp"
 #include "features/command_support/chosen_ring.hpp"
 #include "programs/anel/commands.hpp"
@@ -47,12 +47,12 @@ std::optional<client::Outcome> wait_for(std::future<client::Outcome>& outcome) {
 
 /// Agrees with the other clients on when message 0 is due. Every running client holds a shared lock on the file, so only
 /// the first one can write its proposal there.
-std::optional<Instant> agree_on_start(const Descriptor& file, Instant start) {
+std::optional<Instant> agree_on_start(const File& file, Instant start) {
     constexpr ssize_t size = sizeof start;
-    if (!file.valid()) return std::nullopt;
-    if (::flock(file.get(), LOCK_EX | LOCK_NB) == 0 && ::pwrite(file.get(), &start, size, 0) != size)
+
+    if (file.lock(LockKind::exclusive) == Lock::taken && ::pwrite(file.fd(), &start, size, 0) != size)
         return std::nullopt;
-    if (::flock(file.get(), LOCK_SH) != 0 || ::pread(file.get(), &start, size, 0) != size) return std::nullopt;
+    if (::flock(file.fd(), LOCK_SH) != 0 || ::pread(file.fd(), &start, size, 0) != size) return std::nullopt;
     return start;
 }
 
@@ -73,9 +73,13 @@ int run(const DemoOptions& options) {
     catch_signals_while_printing();
 
     std::optional<Instant> start = steady_now() + std::min<Duration>(interval, 1s);
-    Descriptor shared;
+    File shared;
     if (!options.together.empty()) {
-        shared = Descriptor{::open(options.together.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)};
+        const auto opened = File::open(options.together, O_RDWR | O_CREAT | O_NOFOLLOW, 0600);
+        if (!opened)
+            return fail("demo", fmt::format("--together {}: {}", options.together, reason_of(opened.error())),
+                        exit_usage);
+        shared = *opened;
         start = agree_on_start(shared, *start);
         if (!start)
             return fail("demo", fmt::format("--together {}: {}", options.together, std::strerror(errno)), exit_usage);

@@ -16,8 +16,9 @@
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
-#include "common/files/durable_file.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/io/durable_file.hpp"
+#include "common/files/users/permission_scope.hpp"
+#include "common/files/users/privilege.hpp"
 #include "common/os/optional_program.hpp"
 #include "common/reading/tailer.hpp"
 #include "common/text/plural.hpp"
@@ -29,7 +30,7 @@
 #include "programs/anel/demo/children.hpp"
 #include "programs/anel/demo/local_ring.hpp"
 #include "programs/anel/demo/notices.hpp"
-#include "ring/ledger/journal/ledger_file.hpp"
+#include "ring/ledger/ledger_file.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 
 namespace anel::command {
@@ -108,12 +109,11 @@ Result<void> prepare(UpOptions& options) {
     ANEL_TRY(enter_data_folder(ring.data));
     if (const auto folders = open_folder_to_read(ring.data)) ANEL_TRY(check_folder_version(*folders));
     ANEL_TRY(choose_format(options));
-    const AsCaller caller;
-    for (std::filesystem::path made; const auto& part : ring.data) {
-        if (!error) error = make_durable_folder(made /= part);
+    if (!find_file(ring.data).value_or(FileStatus{}).is_folder()) {
+        if (const auto created = Folder::create_all(ring.data); !created)
+            return unusable(fmt::format("data folder {}: {}", options.data, reason_of(created.error())));
     }
-    if (error)
-        return failure(ErrorCode::folder_unusable, fmt::format("data folder {}: {}", options.data, error.message()));
+    const PermissionScope caller{User::caller};
     auto pattern = (std::filesystem::temp_directory_path(error) / "anel-up-XXXXXX").string();
     if (::mkdtemp(pattern.data()) == nullptr)
         return failure(ErrorCode::io_failed, fmt::format("{}: {}", pattern, std::strerror(errno)));
@@ -125,7 +125,7 @@ Result<void> prepare(UpOptions& options) {
 /// file is created here, as the umask allows. The nodes report any problem with the folder.
 void create_public_output(const std::filesystem::path& data) {
     const auto folders = open_folder_to_read(data);
-    if (folders && !format_of_ledger(data)) std::ignore = open_or_make(folders->data.get(), "output.txt");
+    if (folders && !format_of_ledger(data)) std::ignore = folders->data.open_or_create("output.txt");
 }
 
 class Ring {

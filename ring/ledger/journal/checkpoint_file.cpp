@@ -5,14 +5,14 @@
 
 #include <array>
 
-#include "common/files/bytes.hpp"
-#include "common/files/durable_file.hpp"
-#include "common/files/errors.hpp"
-#include "common/files/fail_points.hpp"
-#include "common/files/file_header.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/data_folder/file_header.hpp"
+#include "common/files/io/bytes.hpp"
+#include "common/files/io/durable_file.hpp"
+#include "common/files/io/fail_points.hpp"
 #include "common/hash/crc32c.hpp"
-#include "ring/ledger/journal/record.hpp"
 #include "ring/ledger/journal/spares.hpp"
+#include "ring/ledger/record.hpp"
 
 namespace anel {
 namespace {
@@ -73,30 +73,28 @@ std::optional<Snapshot> decode_body(const CheckpointHeader& header, BytesView bo
 enum class Want { mark, sessions };
 
 /// Returns nullopt if the file is invalid or has just been deleted.
-Result<std::optional<Checkpoint>> read_one(const Folders& folders, LedgerId ledger, std::uint64_t round, Want want) {
-    const std::string what = fmt::format(".anel/checkpoint/{}", round);
-    auto fd = ANEL_TRY(open_existing(folders.checkpoint.get(), std::to_string(round), O_RDONLY));
-    if (!fd.valid()) return std::nullopt;
-    const auto header = ANEL_TRY(read_header<CheckpointHeader>(fd.get(), 0, what));
+Result<std::optional<Checkpoint>> read_one(const File& handle, LedgerId ledger, std::uint64_t round, Want want) {
+    if (!handle.valid()) return std::nullopt;
+    const auto header = ANEL_TRY(read_header<CheckpointHeader>(handle, 0));
     if (header.magic == checkpoint_magic)
-        ANEL_TRY(check_not_newer(header.version, settings_and_checkpoint_version, what));
+        ANEL_TRY(check_not_newer(header.version, settings_and_checkpoint_version, handle.path()));
     if (header.magic != checkpoint_magic || header.version != settings_and_checkpoint_version ||
         header.crc != crc_of_header(header) || header.end.round.value != round || header.ledger != ledger.value) {
         return std::nullopt;
     }
     CheckpointMark mark{header.end, {}};
     if (want == Want::mark && header.gaps == 0) return Checkpoint{.mark = mark, .snapshot = {}};
-    const auto status = ANEL_TRY(status_of(fd.get(), what));
+    const auto status = ANEL_TRY(handle.status());
     if (header.gaps > status.bytes / sizeof(TextSum)) return std::nullopt;
     mark.gaps.resize(header.gaps);
     const auto gaps = std::as_writable_bytes(std::span{mark.gaps});
-    ANEL_TRY(read_at(fd.get(), gaps, sizeof header, what));
+    ANEL_TRY(handle.read(gaps, sizeof header));
     if (crc32c(gaps) != header.gaps_crc) return std::nullopt;
     if (want == Want::mark) return Checkpoint{.mark = mark, .snapshot = {}};
     const std::uint64_t body_offset = sizeof header + gaps.size();
     if (status.bytes < body_offset || status.bytes - body_offset != header.body_bytes) return std::nullopt;
     Bytes body(header.body_bytes);
-    const auto got = ANEL_TRY(read_at(fd.get(), body, body_offset, what));
+    const auto got = ANEL_TRY(handle.read(body, body_offset));
     auto snapshot = decode_body(header, BytesView{body}.first(got));
     if (!snapshot) return std::nullopt;
     return Checkpoint{.mark = mark, .snapshot = std::move(*snapshot)};
@@ -104,17 +102,18 @@ Result<std::optional<Checkpoint>> read_one(const Folders& folders, LedgerId ledg
 
 Result<std::optional<Checkpoint>> newest(const Folders& folders, LedgerId ledger, Want want) {
     // A checkpoint is deleted only after a newer one exists, so list the folder again if one disappears.
-    for (int attempt = 0; attempt < attempts_max; ++attempt) {
-        auto rounds = ANEL_TRY(list_numbers(folders.checkpoint.get(), ".anel/checkpoint"));
+    return retry_on_race([&]() -> Result<std::optional<Checkpoint>> {
+        auto rounds = ANEL_TRY(folders.checkpoint.numbers());
         std::optional<Checkpoint> found;
         for (auto round = rounds.rbegin(); round != rounds.rend() && !found; ++round) {
-            found = ANEL_TRY(read_one(folders, ledger, *round, want));
+            const auto file = ANEL_TRY(folders.checkpoint.open_file(std::to_string(*round)));
+            found = ANEL_TRY(read_one(file, ledger, *round, want));
         }
         // A checkpoint may have been created during the listing. Two identical listings prove that none was missed.
-        auto again = ANEL_TRY(list_numbers(folders.checkpoint.get(), ".anel/checkpoint"));
+        auto again = ANEL_TRY(folders.checkpoint.numbers());
         if (again == rounds) return found;
-    }
-    return failure(ErrorCode::io_failed, "the newest checkpoint is being replaced faster than it can be read");
+        return try_again("the newest checkpoint was replaced during the read");
+    });
 }
 
 }  // namespace
@@ -134,7 +133,7 @@ Result<void> write_checkpoint(const Folders& folders, LedgerId ledger, const Che
     header.gaps_crc = crc32c(gaps);
     header.gaps = mark.gaps.size();
     header.crc = crc_of_header(header);
-    auto file = ANEL_TRY(NewFile::create(folders.checkpoint.get(), {.kind = "checkpoint", .what = "a checkpoint"}));
+    auto file = ANEL_TRY(NewFile::create(folders.checkpoint, {.kind = "checkpoint"}));
     ANEL_TRY(file.append({bytes_of(header), gaps}));
     ANEL_TRY(encode_body(snapshot, [&](BytesView part) { return file.append({part}); }));
     ANEL_TRY(file.publish(std::to_string(mark.round.value)));
@@ -143,6 +142,10 @@ Result<void> write_checkpoint(const Folders& folders, LedgerId ledger, const Che
 
 Result<std::optional<Checkpoint>> newest_checkpoint(const Folders& folders, LedgerId ledger) {
     return newest(folders, ledger, Want::sessions);
+}
+
+Result<std::optional<Checkpoint>> read_checkpoint(const File& file, LedgerId ledger, Round round) {
+    return read_one(file, ledger, round.value, Want::sessions);
 }
 
 Result<std::optional<CheckpointMark>> newest_mark(const Folders& folders, LedgerId ledger) {
@@ -157,18 +160,18 @@ tl::unexpected<Error> checkpoint_is_damaged(const Folders& folders) {
 }
 
 Result<void> trim_below(const Folders& folders, const CheckpointMark& mark) {
-    const auto remove = [&](int folder, std::uint64_t limit, const char* what) -> Result<void> {
-        auto numbers = ANEL_TRY(list_numbers(folder, what));
+    const auto remove = [&](const Folder& folder, std::uint64_t limit) -> Result<void> {
+        auto numbers = ANEL_TRY(folder.numbers());
         for (const auto number : numbers) {
             if (number >= limit) continue;
-            if (folder == folders.journal.get()) keep_as_spare(folders, {number});
+            if (&folder == &folders.journal) keep_as_spare(folders, {number});
             fail_points::pass("trim.unlink");
-            ANEL_TRY(remove_file(folder, std::to_string(number), what));
+            ANEL_TRY(folder.remove(std::to_string(number)));
         }
         return {};
     };
-    ANEL_TRY(remove(folders.checkpoint.get(), mark.round.value, ".anel/checkpoint"));
-    ANEL_TRY(remove(folders.journal.get(), mark.segment.value, ".anel/journal"));
+    ANEL_TRY(remove(folders.checkpoint, mark.round.value));
+    ANEL_TRY(remove(folders.journal, mark.segment.value));
     remove_aged_spares(folders, mark.round);
     limit_spares(folders, spares_max);
     return {};

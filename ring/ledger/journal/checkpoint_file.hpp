@@ -2,9 +2,9 @@
 // in the journal and the output. Startup needs nothing older, so earlier segments can be deleted.
 #pragma once
 
-#include "common/files/folder.hpp"
+#include "common/files/data_folder/folders.hpp"
 #include "ring/core/ledger.hpp"
-#include "ring/ledger/journal/text_sums.hpp"
+#include "ring/ledger/index/text_sums.hpp"
 
 namespace anel {
 
@@ -39,6 +39,8 @@ struct Checkpoint {
 /// Returns the newest valid checkpoint, if any.
 /// Fails with `io_failed`, or with `unsupported` for another format version. A damaged checkpoint is skipped.
 [[nodiscard]] Result<std::optional<Checkpoint>> newest_checkpoint(const Folders& folders, LedgerId ledger);
+/// Reads an open checkpoint. Returns nullopt if it is damaged. Fails like newest_checkpoint().
+[[nodiscard]] Result<std::optional<Checkpoint>> read_checkpoint(const File& file, LedgerId ledger, Round round);
 /// Like newest_checkpoint(), but does not read the sessions.
 /// Fails like newest_checkpoint().
 [[nodiscard]] Result<std::optional<CheckpointMark>> newest_mark(const Folders& folders, LedgerId ledger);

@@ -8,11 +8,12 @@
 #include <cerrno>
 
 #include "common/base/assert.hpp"
-#include "common/files/bytes.hpp"
-#include "common/files/errors.hpp"
-#include "common/files/fail_points.hpp"
-#include "common/files/file_header.hpp"
-#include "common/files/file_lock.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/data_folder/file_header.hpp"
+#include "common/files/io/bytes.hpp"
+#include "common/files/io/fail_points.hpp"
+#include "common/files/io/file_lock.hpp"
+#include "common/files/io/stored_bytes.hpp"
 #include "common/hash/crc32c.hpp"
 
 namespace anel {
@@ -26,32 +27,24 @@ constexpr std::size_t unused_counter = 2;
 /// Pinning slot N locks byte N of the file. Higher offsets are reserved for other locks.
 constexpr LockRange all_slots{1, off_t{1} << 40U};
 
-/// Like read_at(), but lets tests inject an error, to check that callers do not mistake it for the end of the records.
-Result<std::size_t> read_record(int fd, std::span<std::byte> into, std::uint64_t offset) {
+/// Like File::read(), but lets tests inject an error, to check that callers do not mistake it for the end of the records.
+Result<std::size_t> read_record(const File& handle, std::span<std::byte> into, std::uint64_t offset) {
     if (const auto effect = fail_points::pass("record.read"); effect.error != 0) {
         return io_failure("read a journal record", effect.error);
     }
-    return read_at(fd, into, offset, "a journal record");
+    return handle.read(into, offset);
 }
 
 /// Limits `length` to the bytes left in the file, so that a corrupt header cannot make us allocate up to 2 GiB. Small
 /// lengths are trusted, which saves a system call per record.
-Result<std::uint64_t> bytes_to_read(int fd, std::uint64_t offset, std::uint64_t length) {
+Result<std::uint64_t> bytes_to_read(const File& handle, std::uint64_t offset, std::uint64_t length) {
     constexpr std::uint64_t trusted_bytes_max = 8 * 1024 * 1024;
     if (length <= trusted_bytes_max) return length;
-    const std::uint64_t end = ANEL_TRY(status_of(fd, "a journal segment")).bytes;
+    const std::uint64_t end = ANEL_TRY(handle.status()).bytes;
     return std::min(length, std::max(end, offset + record_header_bytes) - offset);
 }
 
 }  // namespace
-
-Result<BootId> this_boot() {
-    const auto id = env().boot();
-    if (!id) return io_failure("read /proc/sys/kernel/random/boot_id", errno);
-    BootId boot{};
-    id->copy(boot.data(), boot.size() - 1);
-    return boot;
-}
 
 Bytes Segment::first_pages(SegmentHeader header) {
     header.magic = segment_magic;
@@ -67,13 +60,13 @@ Result<std::unique_ptr<Segment>> Segment::open(const Folders& folders, SegmentNu
     const bool write = access == Access::write;
     const std::string name = std::to_string(number.value);
     const std::string what = fmt::format(".anel/journal/{}", name);
-    auto fd = ANEL_TRY(open_existing(folders.journal.get(), name, write ? O_RDWR : O_RDONLY));
-    if (!fd.valid()) return nullptr;
+    auto handle = ANEL_TRY(folders.journal.open_file(name, write ? O_RDWR : O_RDONLY));
+    if (!handle.valid()) return nullptr;
     std::unique_ptr<Segment> segment{new Segment};
-    segment->inode_ = ANEL_TRY(status_of(fd.get(), what)).inode;
+    segment->inode_ = ANEL_TRY(handle.status()).inode;
     segment->folder_ = folders.path;
-    segment->fd_ = std::move(fd);
-    auto& header = segment->header_ = ANEL_TRY(read_header<SegmentHeader>(segment->fd(), MappedPage::bytes, what));
+    segment->handle_ = std::move(handle);
+    auto& header = segment->header_ = ANEL_TRY(read_header<SegmentHeader>(segment->handle_, MappedPage::bytes));
     if (header.magic != segment_magic) {
         return ledger_damaged(fmt::format("{} is not a journal segment", what), hints::salvage(folders.path));
     }
@@ -83,14 +76,14 @@ Result<std::unique_ptr<Segment>> Segment::open(const Folders& folders, SegmentNu
         return ledger_damaged(fmt::format("the header of {} is damaged or belongs to another ledger", what),
                               hints::salvage(folders.path));
     }
-    segment->counters_ = ANEL_TRY(MappedPage::map(segment->fd(), write, what));
+    segment->counters_ = ANEL_TRY(MappedPage::map(segment->handle(), write));
     segment->from_earlier_boot_ = header.boot != boot;
     segment->end_ = base_of(header);
     return segment;
 }
 
-std::optional<FileStatus> Segment::status_in(int journal) const {
-    return status_if_same(journal, std::to_string(header_.number).c_str(), inode_);
+std::optional<FileStatus> Segment::status_in(const Folder& journal) const {
+    return journal.find_same(std::to_string(header_.number), inode_);
 }
 
 Position Segment::base_of(const SegmentHeader& header) {
@@ -129,7 +122,7 @@ Result<std::uint64_t> Segment::complete() {
     if (!sealed()) return epoch_must_end("{} was corrupted by a disk failure", name);
     // Find the slot, if any, whose text a token holder may still write (see pin()). Later pins do not matter, because
     // that holder will find the segment sealed and write nothing.
-    const auto pinned_slot = static_cast<std::uint64_t>(find_write_lock(fd(), all_slots).value_or(0));
+    const auto pinned_slot = static_cast<std::uint64_t>(find_write_lock(handle_, all_slots).value_or(0));
     std::uint64_t slots = ANEL_TRY(count_records());
     if (slots < pinned_slot) {
         return failure(
@@ -149,20 +142,20 @@ Result<std::uint64_t> Segment::complete() {
     // ensure_stored() may drop cached pages before rewriting them, and it is safe to crash in between. Only unacked
     // records would be lost, which could also happen if the kernel evicted the pages.
     const auto end = ANEL_TRY(position_at(slots)).file_offset;
-    ANEL_TRY(ensure_stored(fd(), records, end - records.size(), name));
+    ANEL_TRY(ensure_stored(handle_, records, end - records.size()));
     const auto effect = fail_points::pass(synced < slots ? "segment.sync" : "seal.sync");
-    errno = effect.error;
-    if (effect.error != 0 || sys::fdatasync(fd()) != 0) return sync_failure(name, errno);
+    if (effect.error != 0) return sync_failure(handle_.path(), effect.error);
+    ANEL_TRY(handle_.sync_data());
     // Ignore errors, because this counter is only an optimization.
     static_cast<void>(counters_.raise(stored_bytes_counter, end));
     return slots;
 }
 
 bool Segment::pin(std::uint64_t slot) {
-    return lock_range(fd(), LockKind::exclusive, {static_cast<off_t>(slot), 1}) == Lock::taken;
+    return lock_range(handle_, LockKind::exclusive, {static_cast<off_t>(slot), 1}) == Lock::taken;
 }
 
-void Segment::unpin() { unlock_range(fd(), all_slots); }
+void Segment::unpin() { unlock_range(handle_, all_slots); }
 
 Result<Bytes> Segment::write_again(std::uint64_t first, std::uint64_t last) {
     Bytes records;
@@ -172,7 +165,7 @@ Result<Bytes> Segment::write_again(std::uint64_t first, std::uint64_t last) {
         records.insert(records.end(), buffer.begin(), buffer.end());
     }
     if (records.empty()) return records;
-    ANEL_TRY(write_all(fd(), {records}, starts_[first - 1], "segment.write_again", "a journal record"));
+    ANEL_TRY(handle_.write({records}, starts_[first - 1], "segment.write_again"));
     return records;
 }
 
@@ -182,13 +175,13 @@ void Segment::raise_durable(std::uint64_t slots) {
 }
 
 Result<std::uint64_t> Segment::count_records(std::uint64_t known) {
-    const auto read = [this](std::span<std::byte> into, std::uint64_t at) { return read_record(fd(), into, at); };
+    const auto read = [this](std::span<std::byte> into, std::uint64_t at) { return read_record(handle_, into, at); };
     return count_from(ANEL_TRY(position_at(std::max(known, durable()))), UINT64_MAX, read);
 }
 
 Result<std::uint64_t> Segment::count_stored(std::uint64_t known, std::uint64_t slots) {
     const ReadAt direct = [this](std::span<std::byte> into, std::uint64_t at) {
-        return read_from_disk(fd(), into, at, "a journal record");
+        return read_from_disk(handle_, into, at);
     };
     ReadAhead ahead;
     const auto read = [&](std::span<std::byte> into, std::uint64_t at) -> Result<std::size_t> {
@@ -206,11 +199,31 @@ Result<std::uint64_t> Segment::count_from(Position at, std::uint64_t last, const
         if (ANEL_TRY(read(buffer, at.file_offset)) < record_header_bytes) break;
         const RecordHeader header = header_in(buffer);
         if (fault_of(header, at)) break;
-        buffer.resize(ANEL_TRY(bytes_to_read(fd(), at.file_offset, header.length)));
+        buffer.resize(ANEL_TRY(bytes_to_read(handle_, at.file_offset, header.length)));
         if (ANEL_TRY(read(buffer, at.file_offset)) < header.length || !decode_record(header, buffer)) break;
         at = position_after(header, at);
     }
     return at.slots;
+}
+
+Result<std::uint64_t> Segment::count_kept(std::uint64_t known) {
+    const std::uint64_t slots = ANEL_TRY(count_records(known));
+    // Records written after the segment was sealed may still be discarded. Check the seal after counting: if it is not
+    // set by now, any node that seals the segment later will keep all the records that we counted.
+    return sealed() && !from_earlier_boot() ? std::max(known, std::min(slots, decided())) : slots;
+}
+
+Result<std::uint64_t> Segment::count_durable(std::uint64_t known) {
+    const std::uint64_t slots = ANEL_TRY(count_kept(known));
+    if (slots == known) return slots;
+    // A successful sync does not prove that the records were written, so read them back. Do this before the sync,
+    // because the data that we read may still be in the drive's volatile write cache. Retry once, since the first sync
+    // may report an old error.
+    auto stored = count_stored(known, slots);
+    if (handle_.sync_if_possible()) return stored;
+    stored = count_stored(known, slots);
+    ANEL_TRY(handle_.sync_if_possible());
+    return stored;
 }
 
 Result<Position> Segment::position_at(std::uint64_t slots) {
@@ -219,7 +232,7 @@ Result<Position> Segment::position_at(std::uint64_t slots) {
     while (end_.slots < slots) {
         if (ahead.size() < record_header_bytes) {
             const auto into = std::span{buffer}.first(end_.slots + 1 < slots ? buffer.size() : record_header_bytes);
-            ahead = into.first(ANEL_TRY(read_record(fd(), into, end_.file_offset)));
+            ahead = into.first(ANEL_TRY(read_record(handle_, into, end_.file_offset)));
         }
         if (ahead.size() < record_header_bytes) {
             return damaged(end_.slots + 1, end_.file_offset, "the file is truncated");
@@ -242,7 +255,7 @@ Result<RecordHeader> Segment::header_at(std::uint64_t slot) {
     ANEL_ASSERT(slot >= 1);
     ANEL_ASSERT(slot <= starts_.size());
     std::array<std::byte, record_header_bytes> bytes{};
-    ANEL_TRY(read_record(fd(), bytes, starts_[slot - 1]));
+    ANEL_TRY(read_record(handle_, bytes, starts_[slot - 1]));
     return header_in(bytes);
 }
 
@@ -250,8 +263,8 @@ Result<Record> Segment::read(std::uint64_t slot, Bytes& buffer) {
     ANEL_ASSERT(slot >= 1);
     auto before = ANEL_TRY(position_at(slot - 1));
     auto after = ANEL_TRY(position_at(slot));
-    buffer.resize(ANEL_TRY(bytes_to_read(fd(), before.file_offset, after.file_offset - before.file_offset)));
-    auto got = ANEL_TRY(read_record(fd(), buffer, before.file_offset));
+    buffer.resize(ANEL_TRY(bytes_to_read(handle_, before.file_offset, after.file_offset - before.file_offset)));
+    auto got = ANEL_TRY(read_record(handle_, buffer, before.file_offset));
     if (got < record_header_bytes) return damaged(slot, before.file_offset, "the file is truncated");
     buffer.resize(std::min(got, buffer.size()));
     const RecordHeader header = header_in(buffer);
@@ -264,12 +277,12 @@ Result<Record> Segment::read(std::uint64_t slot, Bytes& buffer) {
 Result<Record> Segment::read_after(const Position& before, ReadAhead& ahead) const {
     const std::uint64_t slot = before.slots + 1;
     const std::uint64_t offset = before.file_offset;
-    const ReadAt read = [this](std::span<std::byte> into, std::uint64_t at) { return read_record(fd(), into, at); };
+    const ReadAt read = [this](std::span<std::byte> into, std::uint64_t at) { return read_record(handle_, into, at); };
     auto bytes = ANEL_TRY(ahead.get(read, offset, record_header_bytes));
     if (bytes.size() < record_header_bytes) return damaged(slot, offset, "the file is truncated");
     const RecordHeader header = header_in(bytes);
     if (const auto fault = fault_of(header, before)) return damaged(slot, offset, *fault);
-    const auto length = ANEL_TRY(bytes_to_read(fd(), offset, header.length));
+    const auto length = ANEL_TRY(bytes_to_read(handle_, offset, header.length));
     bytes = ANEL_TRY(ahead.get(read, offset, length));
     auto record = decode_record(header, bytes);
     if (!record) return damaged(slot, offset, record.error());

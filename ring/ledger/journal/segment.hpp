@@ -16,18 +16,14 @@
 #include <array>
 #include <memory>
 
-#include "common/files/files.hpp"
-#include "common/files/mapped_page.hpp"
+#include "common/files/io/boot_id.hpp"
+#include "common/files/io/folder.hpp"
+#include "common/files/io/mapped_page.hpp"
 #include "common/protocol/format.hpp"
-#include "ring/ledger/journal/record.hpp"
 #include "ring/ledger/output/output_file.hpp"
+#include "ring/ledger/record.hpp"
 
 namespace anel {
-
-/// Identifies one boot of the machine: /proc/sys/kernel/random/boot_id, padded with zeros.
-using BootId = std::array<char, 40>;
-/// Fails with `io_failed`.
-[[nodiscard]] Result<BootId> this_boot();
 
 /// Summarizes the ledger's state at the start of the segment. The header is synced before the file is added to the
 /// journal.
@@ -81,9 +77,9 @@ public:
     [[nodiscard]] Epoch epoch() const { return {header_.epoch}; }
     [[nodiscard]] Round base_round() const { return {header_.base_round}; }
     [[nodiscard]] const SegmentHeader& header() const { return header_; }
-    [[nodiscard]] int fd() const { return fd_.get(); }
+    [[nodiscard]] const File& handle() const { return handle_; }
     /// Returns the file's status, or nullopt if it has been removed from the `journal` folder or replaced.
-    [[nodiscard]] std::optional<FileStatus> status_in(int journal) const;
+    [[nodiscard]] std::optional<FileStatus> status_in(const Folder& journal) const;
     /// Whether the machine has rebooted since the segment was created. If so, no process can still be writing to it.
     /// Note that unsynced data can also be lost without a reboot.
     [[nodiscard]] bool from_earlier_boot() const { return from_earlier_boot_; }
@@ -134,6 +130,11 @@ public:
     [[nodiscard]] Result<std::uint64_t> count_records(std::uint64_t known = 0);
     /// Counts how many of the first `slots` records are on disk, bypassing the page cache.
     [[nodiscard]] Result<std::uint64_t> count_stored(std::uint64_t known, std::uint64_t slots);
+    /// Counts the records that no later epoch can discard, unless a power cut loses them.
+    [[nodiscard]] Result<std::uint64_t> count_kept(std::uint64_t known);
+    /// Like count_kept(), but only the records that are on disk. It syncs those after the first `known`, and needs no
+    /// write access.
+    [[nodiscard]] Result<std::uint64_t> count_durable(std::uint64_t known);
     /// Returns the final slot count if it is known. Otherwise, counts the valid records, as recovery would. A complete
     /// last record is included even if the counter does not show it as decided, because the counter update may have
     /// been lost.
@@ -165,7 +166,7 @@ private:
     [[nodiscard]] Result<std::uint64_t> count_from(Position at, std::uint64_t last, const ReadAt& read) const;
 
     std::filesystem::path folder_;  ///< the data folder, for hints
-    Descriptor fd_;
+    File handle_;
     std::uint64_t inode_ = 0;
     MappedPage counters_;
     SegmentHeader header_;

@@ -8,9 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "common/files/env.hpp"
-#include "common/files/fail_points.hpp"
-#include "common/files/file_header.hpp"
+#include "common/files/data_folder/file_header.hpp"
+#include "common/files/io/env.hpp"
+#include "common/files/io/fail_points.hpp"
+#include "common/files/io/stored_bytes.hpp"
 #include "ring/ledger/journal/segment.hpp"
 
 namespace anel {
@@ -18,52 +19,53 @@ namespace {
 
 constexpr const char* spare_folder = "spare";
 
-Descriptor open_spare_folder(const Folders& folders) {
-    return Descriptor{open_at(folders.anel.get(), spare_folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC, 0)};
+Folder open_spare_folder(const Folders& folders) {
+    return folders.anel.open_folder(spare_folder, O_NOFOLLOW).value_or(Folder{});
 }
 
 /// Lists the spares, oldest first.
-std::vector<std::uint64_t> spares_in(const Descriptor& folder) {
+std::vector<std::uint64_t> spares_in(const Folder& folder) {
     if (!folder.valid()) return {};
-    return list_numbers(folder.get(), ".anel/spare").value_or(std::vector<std::uint64_t>{});
+    return folder.numbers().value_or(std::vector<std::uint64_t>{});
 }
 
-/// sys::is_sole_opener() briefly takes a lease on the file. If a node is paused while holding that lease,
+/// File::is_sole_opener() briefly takes a lease on the file. If a node is paused while holding that lease,
 /// opening the file without O_NONBLOCK would block for 45 seconds.
-Descriptor open_without_waiting(int folder, const std::string& name) {
-    return Descriptor{open_at(folder, name.c_str(), O_RDWR | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC, 0)};
+File open_without_waiting(const Folder& folder, const std::string& name) {
+    return folder.open_file(name, O_RDWR | O_NONBLOCK | O_NOFOLLOW).value_or(File{});
 }
 
 /// Returns true if `name` is the file's only link, so the file is not also a segment or part of a hard-linked backup.
 /// The link count must be read before the name is checked. Otherwise, `name` could be deleted in between, and we would
 /// mistake another link for ours.
-bool has_only_this_name(int fd, int folder, const std::string& name) {
-    const auto status = status_at(fd, "");
-    return status && status->link_count == 1 && status_if_same(folder, name.c_str(), status->inode);
+bool has_only_this_name(const File& handle, const Folder& folder, const std::string& name) {
+    const auto status = handle.status();
+    return status && status->link_count == 1 && folder.find_same(name, status->inode);
 }
 
 /// Whether the spare still has the header of segment `number`. If so, it has not been reused, because a node replaces
 /// the header before it adds the file to the journal.
-bool is_still_segment(int fd, std::uint64_t number) {
-    const auto header = read_header<SegmentHeader>(fd, MappedPage::bytes, "a spare");
+bool is_still_segment(const File& handle, std::uint64_t number) {
+    const auto header = read_header<SegmentHeader>(handle, MappedPage::bytes);
     return header && header->number == number;
 }
 
 /// Drops the cached pages after the last valid record. Their write-back may have failed, so they are not safe to use
 /// for new records.
-void drop_unchecked_pages(int fd) {
+void drop_unchecked_pages(const File& handle) {
     std::uint64_t stored = 0;
     const auto into = std::as_writable_bytes(std::span{&stored, 1});
-    if (!read_at(fd, into, Segment::stored_bytes_counter * sizeof stored, "a spare")) stored = 0;
+    if (!handle.read(into, Segment::stored_bytes_counter * sizeof stored)) stored = 0;
     // The kernel keeps a folio (a group of pages) that the range covers only in part, so start at a folio boundary.
     constexpr std::uint64_t folio_bytes_max = 2 * 1024 * 1024;
-    drop_cache(fd, stored / folio_bytes_max * folio_bytes_max);
+    drop_cache(handle, stored / folio_bytes_max * folio_bytes_max);
 }
 
 /// Returns the file's creation time in Unix seconds, or nullopt if the file is gone or the time is unavailable.
-std::optional<std::int64_t> creation_time_of(int folder, std::uint64_t number) {
+std::optional<std::int64_t> creation_time_of(const Folder& folder, std::uint64_t number) {
     struct statx status{};
-    const int failed = env().status(folder, std::to_string(number).c_str(), AT_SYMLINK_NOFOLLOW, STATX_BTIME, status);
+    const int failed =
+        env().status(folder.fd(), std::to_string(number).c_str(), AT_SYMLINK_NOFOLLOW, STATX_BTIME, status);
     if (failed != 0 || (status.stx_mask & STATX_BTIME) == 0) return std::nullopt;
     return status.stx_btime.tv_sec;
 }
@@ -73,12 +75,12 @@ std::optional<std::int64_t> creation_time_of(int folder, std::uint64_t number) {
 void keep_as_spare(const Folders& folders, SegmentNumber trimmed) {
     auto folder = open_spare_folder(folders);
     if (!folder.valid()) {
-        sys::make_folder(folders.anel.get(), spare_folder, 0777);
+        static_cast<void>(folders.anel.add_folder(spare_folder));
         folder = open_spare_folder(folders);
     }
     const auto name = std::to_string(trimmed.value);
-    const auto fd = open_without_waiting(folders.journal.get(), name);
-    if (folder.valid() && fd.valid()) sys::link(fd.get(), folder.get(), name.c_str());
+    const auto handle = open_without_waiting(folders.journal, name);
+    if (folder.valid() && handle.valid()) static_cast<void>(folder.link(handle, name));
 }
 
 std::optional<Spare> take_spare(const Folders& folders) {
@@ -86,22 +88,22 @@ std::optional<Spare> take_spare(const Folders& folders) {
     const auto numbers = spares_in(folder);
     for (auto number = numbers.rbegin(); number != numbers.rend(); ++number) {
         const auto name = std::to_string(*number);
-        auto fd = open_without_waiting(folder.get(), name);
-        if (!fd.valid() || !has_only_this_name(fd.get(), folder.get(), name)) continue;
-        if (!sys::is_sole_opener(fd.get())) continue;
+        auto handle = open_without_waiting(folder, name);
+        if (!handle.valid() || !has_only_this_name(handle, folder, name)) continue;
+        if (!handle.is_sole_opener().value_or(false)) continue;
         // No other node can take the spare while we have it open. However, a node may have reused it earlier and exited
         // before removing it from the spare folder.
-        if (!is_still_segment(fd.get(), *number)) continue;
-        drop_unchecked_pages(fd.get());
+        if (!is_still_segment(handle, *number)) continue;
+        drop_unchecked_pages(handle);
         fail_points::pass("spare.taken");
-        return Spare{std::move(fd), {*number}};
+        return Spare{std::move(handle), {*number}};
     }
     return std::nullopt;
 }
 
 bool remove_spare(const Folders& folders, SegmentNumber name) {
     const auto folder = open_spare_folder(folders);
-    return folder.valid() && (sys::unlink(folder.get(), std::to_string(name.value).c_str()) == 0 || errno == ENOENT);
+    return folder.valid() && folder.remove(std::to_string(name.value)).has_value();
 }
 
 bool remove_oldest_spare(const Folders& folders, std::size_t keep) {
@@ -118,10 +120,10 @@ void limit_spares(const Folders& folders, std::size_t keep) {
 }
 
 void remove_aged_spares(const Folders& folders, Round checkpoint) {
-    const auto now = creation_time_of(folders.checkpoint.get(), checkpoint.value);
+    const auto now = creation_time_of(folders.checkpoint, checkpoint.value);
     const auto folder = open_spare_folder(folders);
     for (const auto number : spares_in(folder)) {
-        const auto created = creation_time_of(folder.get(), number);
+        const auto created = creation_time_of(folder, number);
         if (now && created && std::abs(*now - *created) > spare_age_max.count()) remove_spare(folders, {number});
     }
 }

@@ -9,7 +9,7 @@
 #include <optional>
 
 #include "anel/ids.hpp"
-#include "common/files/folder.hpp"
+#include "common/files/data_folder/folders.hpp"
 
 namespace anel {
 
@@ -21,9 +21,9 @@ inline constexpr std::size_t spares_max = 6;
 /// file would keep its size and its old messages forever.
 inline constexpr std::chrono::seconds spare_age_max = std::chrono::hours{24};
 
-/// A spare that the caller owns for as long as `fd` is open. No other process can take it or use it as a segment.
+/// A spare that the caller owns for as long as `handle` is open. No other process can take it or use it as a segment.
 struct Spare {
-    Descriptor fd;
+    File handle;
     SegmentNumber name;
 };
 

@@ -8,8 +8,8 @@
 #include "common/base/assert.hpp"
 #include "common/base/slow_sync.hpp"
 #include "common/base/thread_name.hpp"
-#include "common/files/errors.hpp"
-#include "common/files/fail_points.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/io/fail_points.hpp"
 
 namespace anel {
 namespace {
@@ -167,19 +167,17 @@ Result<Round> SyncThread::sync(Watched& watched, Round decided) {
         if (segment.sealed()) return Round{segment.base_round().value + durable};
     }
     if (slots >= watched.slots_to_write_again) watched.slots_to_write_again = 0;
-    const auto name = fmt::format(".anel/journal/{}", segment.number().value);
+    const auto& name = segment.handle().path();
     // Syncing up to the current end of the file covers all these slots.
-    const auto end = static_cast<off_t>(ANEL_TRY(status_of(segment.fd(), name)).bytes);
+    const auto end = static_cast<off_t>(ANEL_TRY(segment.handle().status()).bytes);
     if (!watched.records || watched.records->end() < end) {
-        watched.records = ANEL_TRY(MappedTail::map(segment.fd(), Segment::records_begin, 2 * end, name));
+        watched.records = ANEL_TRY(MappedTail::map(segment.handle(), Segment::records_begin, 2 * end));
     }
     const bool has_reached_disk = durable >= older || ANEL_TRY(segment.count_stored(durable, slots)) == slots;
     const auto begun = env().now();
     const auto effect = fail_points::pass("segment.sync");
-    errno = effect.error;
-    if (effect.error != 0 || sys::sync_tail(segment.fd(), *watched.records) != 0) {
-        return sync_failure(name, errno);
-    }
+    if (effect.error != 0) return sync_failure(name, effect.error);
+    ANEL_TRY(watched.records->sync(segment.handle()));
     // Sync before checking for missing rounds. If a disk failure lost them, the sync reports it, and we do not wrongly
     // report a rollback.
     if (last < decided) {

@@ -18,8 +18,8 @@
 #include <mutex>
 #include <vector>
 
-#include "ring/ledger/journal/ledger_file.hpp"
 #include "ring/ledger/journal/segment.hpp"
+#include "ring/ledger/ledger_file.hpp"
 
 namespace anel {
 

@@ -2,7 +2,8 @@
 
 #include <algorithm>
 
-#include "common/files/errors.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/io/retry.hpp"
 
 namespace anel {
 
@@ -26,7 +27,7 @@ Result<std::unique_ptr<Segment>> LedgerView::open_segment(SegmentNumber number, 
 Result<void> LedgerView::check_is_newest(const Segment& segment) const {
     // Look for the next segment before reading the checkpoint, so that we cannot miss a segment that is trimmed in
     // between.
-    const bool next = ANEL_TRY(is_named(folders.journal.get(), std::to_string(segment.number().next().value)));
+    const bool next = ANEL_TRY(folders.journal.has(std::to_string(segment.number().next().value)));
     if (next || ANEL_TRY(is_trimmed(segment.number()))) return epoch_must_end("the ring has moved past this segment");
     return {};
 }
@@ -44,12 +45,12 @@ tl::unexpected<Error> missing_segment(const Folders& folders, SegmentNumber numb
 
 Result<UntrimmedJournal> find_untrimmed_journal(const LedgerView& view) {
     const Folders& folders = view.folders;
-    for (int attempt = 0; attempt < attempts_max; ++attempt) {
+    return retry_on_race([&]() -> Result<UntrimmedJournal> {
         // Read the latest recorded segment number first, so the listing below is guaranteed to include that segment or
         // a later one.
         const auto named = view.file.named_segment();
         const auto mark = ANEL_TRY(view.newest_mark());
-        const auto numbers = ANEL_TRY(list_numbers(folders.journal.get(), ".anel/journal"));
+        const auto numbers = ANEL_TRY(folders.journal.numbers());
         UntrimmedJournal untrimmed{.mark = mark, .lowest = {}, .newest = {}};
         const std::uint64_t needed = mark ? mark->segment.value : 1;
         const std::uint64_t newest = numbers.empty() ? 0 : numbers.back();
@@ -74,8 +75,8 @@ Result<UntrimmedJournal> find_untrimmed_journal(const LedgerView& view) {
                                   hints::salvage(folders.path));
         }
         if (now == mark) return missing_segment(folders, {lowest - 1});
-    }
-    return failure(ErrorCode::io_failed, "the journal is trimmed faster than it can be read", "try again");
+        return try_again("the journal was trimmed while it was being listed");
+    });
 }
 
 Result<Segment*> JournalWalk::next() {

@@ -4,8 +4,8 @@
 #pragma once
 
 #include "ring/ledger/journal/checkpoint_file.hpp"
-#include "ring/ledger/journal/ledger_file.hpp"
 #include "ring/ledger/journal/segment.hpp"
+#include "ring/ledger/ledger_file.hpp"
 
 namespace anel {
 

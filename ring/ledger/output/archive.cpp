@@ -7,7 +7,7 @@
 #include <iterator>
 
 #include "common/base/assert.hpp"
-#include "common/files/bytes.hpp"
+#include "common/files/io/bytes.hpp"
 
 namespace anel {
 namespace {
@@ -53,21 +53,20 @@ Bytes ArchiveEncoder::table() const {
     return bytes;
 }
 
-Result<ArchiveReader> ArchiveReader::open(int fd, std::string name, std::uint64_t text_bytes) {
+Result<ArchiveReader> ArchiveReader::open(const File& handle, std::uint64_t text_bytes) {
     ArchiveReader reader;
-    reader.file_bytes_ = ANEL_TRY(status_of(fd, name)).bytes;
+    reader.file_bytes_ = ANEL_TRY(handle.status()).bytes;
     reader.text_bytes_ = text_bytes;
-    reader.name_ = std::move(name);
     reader.context_.reset(ZSTD_createDCtx());
     ANEL_ASSERT(reader.context_ != nullptr);
-    ANEL_TRY(reader.read_table(fd));
+    ANEL_TRY(reader.read_table(handle));
     return reader;
 }
 
-Result<void> ArchiveReader::read_table(int fd) {
+Result<void> ArchiveReader::read_table(const File& handle) {
     std::array<std::byte, seek_footer_bytes> last{};
     if (file_bytes_ < last.size()) return {};
-    ANEL_TRY(read_at(fd, last, file_bytes_ - last.size(), name_));
+    ANEL_TRY(handle.read(last, file_bytes_ - last.size()));
     ByteReader footer{last};
     const std::uint64_t frames = footer.number<std::uint32_t>();
     const bool has_checksums = (footer.number<std::uint8_t>() & seek_has_checksums) != 0;
@@ -76,7 +75,7 @@ Result<void> ArchiveReader::read_table(int fd) {
     if (frames > text_bytes_ / 1024 + 1) return {};  // a corrupt count must not exhaust memory
 
     std::string bytes(table_bytes, '\0');
-    ANEL_TRY(read_at(fd, writable_bytes_of(bytes), file_bytes_ - table_bytes, name_));
+    ANEL_TRY(handle.read(writable_bytes_of(bytes), file_bytes_ - table_bytes));
     ByteReader table{as_bytes(bytes)};
     if (table.number<std::uint32_t>() != seek_frame_magic) return {};
     if (table.number<std::uint32_t>() != table_bytes - seek_header_bytes) return {};
@@ -105,7 +104,7 @@ void ArchiveReader::restart(const Start& start) {
     text_.clear();
 }
 
-Result<void> ArchiveReader::unpack_piece(int fd) {
+Result<void> ArchiveReader::unpack_piece(const File& handle) {
     const std::size_t before = text_.size();
     text_.resize(before + archive_frame_bytes + 1);  // the extra byte makes zstd read the frame's checksum
     ZSTD_outBuffer out{text_.data(), text_.size(), before};
@@ -119,7 +118,7 @@ Result<void> ArchiveReader::unpack_piece(int fd) {
         return in_file_ > next->in_file || in_text != next->in_text || !ends_frame;
     };
     for (bool is_done = false; !is_done;) {
-        const auto got = read_at(fd, writable_bytes_of(input_), in_file_, name_);
+        const auto got = handle.read(writable_bytes_of(input_), in_file_);
         if (!got) {
             restart({});
             return tl::unexpected{got.error()};
@@ -140,38 +139,38 @@ Result<void> ArchiveReader::unpack_piece(int fd) {
     return {};
 }
 
-Result<bool> ArchiveReader::reach(int fd, std::uint64_t offset, std::uint64_t keep) {
+Result<bool> ArchiveReader::reach(const File& handle, std::uint64_t offset, std::uint64_t keep) {
     const Start& start = *std::prev(std::ranges::upper_bound(starts_, offset, {}, &Start::in_text));
     if (offset < text_begin_ || start.in_text > position()) restart(start);
     while (offset >= position() && stream_ == Stream::open) {
         const std::uint64_t begin = std::clamp(keep, text_begin_, position());
         text_.erase(0, begin - text_begin_);
         text_begin_ = begin;
-        ANEL_TRY(unpack_piece(fd));
+        ANEL_TRY(unpack_piece(handle));
     }
     return offset < position();
 }
 
-Result<std::size_t> ArchiveReader::read(int fd, std::span<std::byte> into, std::uint64_t offset) {
+Result<std::size_t> ArchiveReader::read(const File& handle, std::span<std::byte> into, std::uint64_t offset) {
     std::size_t done = 0;
     while (done < into.size()) {
         const std::uint64_t at = offset + done;
-        if (!ANEL_TRY(reach(fd, at, offset))) break;
+        if (!ANEL_TRY(reach(handle, at, offset))) break;
         done += text_.copy(reinterpret_cast<char*>(into.data()) + done, into.size() - done, at - text_begin_);
     }
     return done;
 }
 
-Result<ArchiveEnd> ArchiveReader::end(int fd) {
+Result<ArchiveEnd> ArchiveReader::end(const File& handle) {
     if (!end_) {
-        ANEL_TRY(reach(fd, text_bytes_, text_bytes_));
+        ANEL_TRY(reach(handle, text_bytes_, text_bytes_));
         end_ = ArchiveEnd{.text_bytes = position(), .is_clean = stream_ == Stream::ended, .has_table = has_table_};
     }
     return *end_;
 }
 
-Result<bool> ArchiveReader::is_complete(int fd) {
-    const auto found = ANEL_TRY(end(fd));
+Result<bool> ArchiveReader::is_complete(const File& handle) {
+    const auto found = ANEL_TRY(end(handle));
     return found.is_clean && found.text_bytes == text_bytes_;
 }
 

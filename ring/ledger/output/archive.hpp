@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "common/files/files.hpp"
+#include "common/files/io/folder.hpp"
 
 struct ZSTD_CCtx_s;
 struct ZSTD_DCtx_s;
@@ -50,8 +50,8 @@ struct ArchiveEnd {
     bool has_table = false;
 };
 
-/// Provides random access to an archive's text. The reader does not keep the archive open, so each call takes a
-/// descriptor for it.
+/// Provides random access to an archive's text. The reader does not keep the archive open, so each call takes
+/// the open file.
 ///
 /// Each frame is decompressed only once, provided that read offsets never decrease.
 /// All functions can fail with `io_failed`. A damaged archive is not an error.
@@ -59,14 +59,14 @@ class ArchiveReader {
 public:
     /// Reads the seek table, ignoring it if it does not match the file. May fail with `io_failed`.
     /// @param text_bytes  the expected uncompressed size
-    [[nodiscard]] static Result<ArchiveReader> open(int fd, std::string name, std::uint64_t text_bytes);
+    [[nodiscard]] static Result<ArchiveReader> open(const File& handle, std::uint64_t text_bytes);
 
-    /// Like read_at(), but also stops at a damaged frame. Later frames remain readable if there is a seek table.
-    [[nodiscard]] Result<std::size_t> read(int fd, std::span<std::byte> into, std::uint64_t offset);
+    /// Like File::read(), but also stops at a damaged frame. Later frames remain readable if there is a seek table.
+    [[nodiscard]] Result<std::size_t> read(const File& handle, std::span<std::byte> into, std::uint64_t offset);
     /// Checks how the archive ends. This decompresses the last frame, or the whole archive if there is no seek table.
-    [[nodiscard]] Result<ArchiveEnd> end(int fd);
+    [[nodiscard]] Result<ArchiveEnd> end(const File& handle);
     /// Whether the archive ends cleanly and has the expected uncompressed size.
-    [[nodiscard]] Result<bool> is_complete(int fd);
+    [[nodiscard]] Result<bool> is_complete(const File& handle);
     [[nodiscard]] bool has_met_damage() const { return has_met_damage_; }
 
 private:
@@ -80,16 +80,15 @@ private:
         ended,    ///< the file ended at a frame boundary
         damaged,  ///< the remaining data is truncated or invalid
     };
-    [[nodiscard]] Result<void> read_table(int fd);
+    [[nodiscard]] Result<void> read_table(const File& handle);
     [[nodiscard]] std::uint64_t position() const { return text_begin_ + text_.size(); }
     void restart(const Start& start);
     /// Decompresses until `text_` includes `offset`, discarding text before `keep`. Returns false if the archive ends
     /// or is damaged before `offset`.
-    [[nodiscard]] Result<bool> reach(int fd, std::uint64_t offset, std::uint64_t keep);
+    [[nodiscard]] Result<bool> reach(const File& handle, std::uint64_t offset, std::uint64_t keep);
     /// Appends the rest of the current frame to `text_`, or just one chunk if the frame is large.
-    [[nodiscard]] Result<void> unpack_piece(int fd);
+    [[nodiscard]] Result<void> unpack_piece(const File& handle);
 
-    std::string name_;
     std::uint64_t file_bytes_ = 0;
     std::uint64_t text_bytes_ = 0;
     std::vector<Start> starts_{Start{}};  ///< without a seek table, only the first frame is known

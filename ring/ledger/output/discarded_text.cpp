@@ -4,17 +4,16 @@
 
 #include <algorithm>
 
-#include "common/files/durable_file.hpp"
+#include "common/files/io/durable_file.hpp"
+#include "common/files/io/env.hpp"
 #include "common/hash/crc32c.hpp"
 #include "common/text/lines.hpp"
 
 namespace anel {
 namespace {
 
-/// Returns an invalid descriptor if no text has ever been discarded.
-Result<Descriptor> open_discarded(const Folders& folders) {
-    return open_existing(folders.data.get(), discarded_folder, O_RDONLY | O_DIRECTORY);
-}
+/// The folder is missing if no text has ever been discarded.
+Result<Folder> open_discarded(const Folders& folders) { return folders.data.open_folder(discarded_folder); }
 
 /// Returns the number of the output file that a copy was taken from, or nullopt if this is not the name of a copy.
 std::optional<std::uint64_t> source_of_copy(std::string_view name) {
@@ -27,10 +26,9 @@ Result<std::optional<std::filesystem::path>> save_discarded_text(const Folders& 
                                                                  const ByteRange& range,
                                                                  const std::function<Result<void>()>& confirm) {
     if (ANEL_TRY(output.is_blank(range))) return std::nullopt;
-    const auto folder = ANEL_TRY(make_folder(folders, folders.data.get(), discarded_folder));
-    const auto original = ANEL_TRY(open_existing(folders.data.get(), output_name, O_RDONLY));
-    auto copy = ANEL_TRY(
-        NewFile::create_like(original.get(), folder.get(), {.kind = "discarded", .what = "a copy of discarded text"}));
+    const auto folder = ANEL_TRY(make_folder(folders, folders.data, discarded_folder));
+    const auto original = ANEL_TRY(folders.data.open_file(output_name));
+    auto copy = ANEL_TRY(NewFile::create_like(original, folder, {.kind = "discarded"}));
     std::uint32_t crc = 0;
     ANEL_TRY(for_each_chunk(output.text(), range, [&](BytesView chunk, std::uint64_t) {
         crc = crc32c(chunk, crc);
@@ -44,32 +42,31 @@ Result<std::optional<std::filesystem::path>> save_discarded_text(const Folders& 
 }
 
 Result<std::string> set_aside(const Folders& folders, const std::string& name) {
-    const auto folder = ANEL_TRY(make_folder(folders, folders.data.get(), discarded_folder));
-    const auto file = ANEL_TRY(open_existing(folders.data.get(), name, O_RDONLY));
+    const auto folder = ANEL_TRY(make_folder(folders, folders.data, discarded_folder));
+    const auto file = ANEL_TRY(folders.data.open_file(name));
     const auto copy = fmt::format("{:06d}-{:08x}{}", rotated_number(name).value_or(0), env().random() >> 32U,
                                   name.substr(name.find(".txt")));
-    ANEL_TRY(sys::link(file.get(), folder.get(), copy.c_str()) == 0 ? fsync_folder(folder.get(), discarded_folder)
-                                                                    : copy_whole(file.get(), folder.get(), copy));
+    ANEL_TRY(folder.link(file, copy).value_or(false) ? folder.sync() : copy_whole(file, folder, copy));
     return fmt::format("{}/{}", discarded_folder, copy);
 }
 
 Result<void> clear_old_ledgers(const Folders& folders, std::uint64_t number) {
-    const auto open_folder = [&](int parent, const std::string& name) {
-        return Descriptor{open_at(parent, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC, 0)};
+    const auto open_folder = [&](const Folder& parent, const std::string& name) {
+        return parent.open_folder(name, O_NOFOLLOW).value_or(Folder{});
     };
     const auto is_due = [&](std::string_view name) {
         return name.starts_with(last_file_prefix) &&
                parse_number(name.substr(last_file_prefix.size())).value_or(UINT64_MAX) <= number;
     };
-    const auto ledgers = ANEL_TRY(list_names(folders.data.get(), "the data folder"));
+    const auto ledgers = ANEL_TRY(folders.data.names());
     for (const auto& ledger : ledgers) {
-        const auto old = ledger.starts_with(old_ledger_prefix) ? open_folder(folders.data.get(), ledger) : Descriptor{};
-        if (!old.valid() || std::ranges::none_of(ANEL_TRY(list_names(old.get(), ledger)), is_due)) continue;
+        const auto old = ledger.starts_with(old_ledger_prefix) ? open_folder(folders.data, ledger) : Folder{};
+        if (!old.valid() || std::ranges::none_of(ANEL_TRY(old.names()), is_due)) continue;
         for (const auto* part : {"journal", "spare", "tail", "index", "words2"}) {
-            const auto folder = open_folder(old.get(), part);
-            const auto names = folder.valid() ? ANEL_TRY(list_names(folder.get(), ledger)) : std::vector<std::string>{};
+            const auto folder = open_folder(old, part);
+            const auto names = folder.valid() ? ANEL_TRY(folder.names()) : std::vector<std::string>{};
             for (const auto& name : names) {
-                ANEL_TRY(remove_file(folder.get(), name, fmt::format("{}/{}", ledger, part)));
+                ANEL_TRY(folder.remove(name));
             }
         }
     }
@@ -78,7 +75,7 @@ Result<void> clear_old_ledgers(const Folders& folders, std::uint64_t number) {
 
 Result<std::vector<std::string>> list_discarded_text(const Folders& folders) {
     const auto folder = ANEL_TRY(open_discarded(folders));
-    auto names = folder.valid() ? ANEL_TRY(list_names(folder.get(), discarded_folder)) : std::vector<std::string>{};
+    auto names = ANEL_TRY(folder.names());
     std::erase_if(names, [](const std::string& name) { return !source_of_copy(name); });
     return names;
 }
@@ -88,8 +85,8 @@ Result<void> remove_discarded_text(const Folders& folders, std::uint64_t number)
     std::erase_if(names, [&](const std::string& name) { return source_of_copy(name) > number; });
     if (names.empty()) return {};
     const auto folder = ANEL_TRY(open_discarded(folders));
-    for (const auto& name : names) ANEL_TRY(remove_file(folder.get(), name, discarded_folder));
-    return fsync_folder(folder.get(), discarded_folder);
+    for (const auto& name : names) ANEL_TRY(folder.remove(name));
+    return folder.sync();
 }
 
 }  // namespace anel

@@ -6,9 +6,10 @@
 #include <utility>
 
 #include "common/base/assert.hpp"
-#include "common/files/bytes.hpp"
-#include "common/files/durable_file.hpp"
-#include "common/files/errors.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/io/bytes.hpp"
+#include "common/files/io/durable_file.hpp"
+#include "common/files/io/retry.hpp"
 #include "common/hash/crc32c.hpp"
 #include "common/text/lines.hpp"
 
@@ -52,9 +53,9 @@ struct Chunks {
     friend bool operator==(const Chunks&, const Chunks&) = default;
 };
 
-Result<Chunks> list_chunks(int anel) {
+Result<Chunks> list_chunks(const Folder& anel) {
     Chunks chunks;
-    const auto names = ANEL_TRY(list_names(anel, ".anel"));
+    const auto names = ANEL_TRY(anel.names());
     for (const auto& name : names) {
         const auto chunk = chunk_in(name).value_or(0);
         chunks.last = std::max(chunks.last, chunk);
@@ -64,11 +65,11 @@ Result<Chunks> list_chunks(int anel) {
 }
 
 /// Returns the intact entries of a chunk, or nullopt if it is missing.
-Result<std::optional<std::vector<OutputFile>>> read_manifest_chunk(int anel, std::uint64_t chunk) {
-    const auto fd = ANEL_TRY(open_existing(anel, chunk_name(chunk), O_RDONLY));
-    if (!fd.valid()) return std::nullopt;
+Result<std::optional<std::vector<OutputFile>>> read_manifest_chunk(const Folder& anel, std::uint64_t chunk) {
+    const auto handle = ANEL_TRY(anel.open_file(chunk_name(chunk)));
+    if (!handle.valid()) return std::nullopt;
     Bytes bytes(chunk_entries * entry_bytes);
-    const auto got = ANEL_TRY(read_at(fd.get(), bytes, 0, ".anel/manifest"));
+    const auto got = ANEL_TRY(handle.read(bytes, 0));
     std::vector<OutputFile> intact;
     for (std::uint64_t at = 0; at + sizeof(Entry) <= got; at += entry_bytes) {
         Entry entry;
@@ -79,7 +80,7 @@ Result<std::optional<std::vector<OutputFile>>> read_manifest_chunk(int anel, std
     return intact;
 }
 
-Result<Manifest> read_chunks(int anel, const Chunks& chunks) {
+Result<Manifest> read_chunks(const Folder& anel, const Chunks& chunks) {
     Manifest manifest;
     std::uint64_t next = chunks.first;
     const auto damaged = [&] {
@@ -104,53 +105,53 @@ Result<Manifest> read_chunks(int anel, const Chunks& chunks) {
 }
 
 /// Writes consecutive entries within one chunk.
-Result<void> put_entries(int anel, std::span<const OutputFile> entries) {
+Result<void> put_entries(const Folder& anel, std::span<const OutputFile> entries) {
     Bytes bytes((entries.size() - 1) * entry_bytes + sizeof(Entry));
     for (std::size_t at = 0; const auto& file : entries) {
         std::ranges::copy(bytes_of(entry_of(file)), bytes.data() + at++ * entry_bytes);
     }
     const auto first = entries.front().number;
-    const auto fd = ANEL_TRY(open_or_make(anel, chunk_name(chunk_of(first))));
+    const auto handle = ANEL_TRY(anel.open_or_create(chunk_name(chunk_of(first))));
     const auto offset = (first - chunk_of(first)) * entry_bytes;
-    ANEL_TRY(write_durably(fd.get(), bytes, offset, "manifest.write", ".anel/manifest"));
-    return fsync_folder(anel, ".anel");
+    ANEL_TRY(handle.write_durably(bytes, offset, "manifest.write"));
+    return anel.sync();
 }
 
-Result<void> put_marker(int anel, std::uint64_t chunk) {
-    const auto fd = ANEL_TRY(open_or_make(anel, marker_name(chunk)));
-    if (sys::fsync(fd.get()) != 0) return sync_failure(".anel/manifest", errno);
-    return fsync_folder(anel, ".anel");
+Result<void> put_marker(const Folder& anel, std::uint64_t chunk) {
+    const auto handle = ANEL_TRY(anel.open_or_create(marker_name(chunk)));
+    ANEL_TRY(handle.sync());
+    return anel.sync();
 }
 
 }  // namespace
 
-Result<Manifest> read_manifest(int anel) {
-    if (anel < 0) return Manifest{};
+Result<Manifest> read_manifest(const Folder& anel) {
+    if (!anel.valid()) return Manifest{};
     auto chunks = ANEL_TRY(list_chunks(anel));
-    for (int attempt = 0; attempt < attempts_max; ++attempt) {
+    return retry_on_race([&]() -> Result<Manifest> {
         auto manifest = read_chunks(anel, chunks);
         // Reads are not atomic. If a node repairs a half-written last entry and adds the next one while we read, we see
         // a bad entry followed by a good one. Real damage is still there on a second read.
         if (!manifest && manifest.error().code == ErrorCode::ledger_damaged) manifest = read_chunks(anel, chunks);
         // Retry if the chunks changed. Retention may have deleted one, and a paused node may have partly recreated it.
         if (const auto before = std::exchange(chunks, ANEL_TRY(list_chunks(anel))); before == chunks) return manifest;
-    }
-    return failure(ErrorCode::io_failed, ".anel/manifest changes faster than it can be read");
+        return try_again(".anel/manifest changed during the read");
+    });
 }
 
-Result<ManifestRange> read_manifest_range(int anel) {
-    auto chunks = anel < 0 ? Chunks{} : ANEL_TRY(list_chunks(anel));
+Result<ManifestRange> read_manifest_range(const Folder& anel) {
+    auto chunks = !anel.valid() ? Chunks{} : ANEL_TRY(list_chunks(anel));
     if (chunks.last == 0) return ManifestRange{};
-    for (int attempt = 0; attempt < attempts_max; ++attempt) {
+    return retry_on_race([&]() -> Result<ManifestRange> {
         const auto entries = ANEL_TRY(read_manifest_chunk(anel, chunks.last));
-        if (const auto before = std::exchange(chunks, ANEL_TRY(list_chunks(anel))); before != chunks) continue;
+        if (const auto before = std::exchange(chunks, ANEL_TRY(list_chunks(anel))); before != chunks)
+            return try_again(".anel/manifest changed during the read");
         return ManifestRange{.first = chunks.first > first_chunk ? chunks.first : 1,
                              .newest = entries && !entries->empty() ? entries->back().number : chunks.last - 1};
-    }
-    return failure(ErrorCode::io_failed, ".anel/manifest changes faster than it can be read");
+    });
 }
 
-Result<std::vector<OutputFile>> intact_manifest_entries(int anel) {
+Result<std::vector<OutputFile>> intact_manifest_entries(const Folder& anel) {
     std::vector<OutputFile> intact;
     const auto chunks = ANEL_TRY(list_chunks(anel));
     for (auto chunk = chunks.first; chunk <= chunks.last; chunk += chunk_entries) {
@@ -167,9 +168,9 @@ tl::unexpected<Error> manifest_is_cut(const std::filesystem::path& folder) {
                           hints::salvage(folder));
 }
 
-Result<void> write_manifest_entry(int anel, const OutputFile& file) { return put_entries(anel, {&file, 1}); }
+Result<void> write_manifest_entry(const Folder& anel, const OutputFile& file) { return put_entries(anel, {&file, 1}); }
 
-Result<void> write_manifest(int anel, const Manifest& manifest) {
+Result<void> write_manifest(const Folder& anel, const Manifest& manifest) {
     for (std::span<const OutputFile> left{manifest.begin() + 1, manifest.end()}; !left.empty();) {
         const auto count = std::min<std::size_t>(left.size(), chunk_entries);
         ANEL_TRY(put_entries(anel, left.first(count)));
@@ -178,14 +179,14 @@ Result<void> write_manifest(int anel, const Manifest& manifest) {
     return manifest.is_trimmed(1) ? put_marker(anel, manifest.first_entry()) : Result<void>{};
 }
 
-Result<void> trim_manifest(int anel, std::uint64_t removed) {
+Result<void> trim_manifest(const Folder& anel, std::uint64_t removed) {
     const auto first = chunk_of(std::max(removed, first_chunk));
-    auto names = ANEL_TRY(list_names(anel, ".anel"));
+    auto names = ANEL_TRY(anel.names());
     std::erase_if(names, [&](const std::string& name) { return chunk_in(name).value_or(first) >= first; });
     if (names.empty()) return {};
     ANEL_TRY(put_marker(anel, first));
     for (const auto& name : names) {
-        ANEL_TRY(remove_file(anel, name, ledger_folder));
+        ANEL_TRY(anel.remove(name));
     }
     return {};
 }

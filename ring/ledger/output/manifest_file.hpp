@@ -1,6 +1,5 @@
 // `.anel/manifest.*` records where each output file starts. Segment headers contain the same information, but old
-// segments are deleted. In the functions below, `anel` is the descriptor of `.anel`, and is invalid if that folder is
-// missing.
+// segments are deleted. In the functions below, `anel` is `.anel`, and is invalid if that folder is missing.
 //
 // The manifest is split into chunk files of 32 entries each. A chunk is named after the first output file that it
 // lists: `manifest.2`, `manifest.34` and so on. Before retention deletes old chunks, it creates an empty marker such as
@@ -14,7 +13,7 @@
 #include <filesystem>
 #include <vector>
 
-#include "common/files/files.hpp"
+#include "common/files/io/folder.hpp"
 #include "ring/ledger/output/output_file.hpp"
 
 namespace anel {
@@ -60,7 +59,7 @@ private:
 };
 
 /// Fails with `ledger_damaged` if a damaged or missing entry is followed by valid ones.
-[[nodiscard]] Result<Manifest> read_manifest(int anel);
+[[nodiscard]] Result<Manifest> read_manifest(const Folder& anel);
 
 /// The numbers of the output files that a manifest describes.
 struct ManifestRange {
@@ -68,10 +67,10 @@ struct ManifestRange {
     std::uint64_t newest = 1;
 };
 /// Reads only the last chunk, so unlike read_manifest(), it does not detect damage to earlier ones.
-[[nodiscard]] Result<ManifestRange> read_manifest_range(int anel);
+[[nodiscard]] Result<ManifestRange> read_manifest_range(const Folder& anel);
 
 /// Returns the entries that are intact in a damaged manifest.
-[[nodiscard]] Result<std::vector<OutputFile>> intact_manifest_entries(int anel);
+[[nodiscard]] Result<std::vector<OutputFile>> intact_manifest_entries(const Folder& anel);
 /// Returns the number of the first entry that a manifest needs if all files before `oldest` have been deleted.
 [[nodiscard]] std::uint64_t first_manifest_entry(std::uint64_t oldest);
 
@@ -79,14 +78,14 @@ struct ManifestRange {
 [[nodiscard]] tl::unexpected<Error> manifest_is_cut(const std::filesystem::path& folder);
 
 /// Writes and syncs a file's entry. All nodes derive it from the same segment header, so they write identical bytes.
-[[nodiscard]] Result<void> write_manifest_entry(int anel, const OutputFile& file);
+[[nodiscard]] Result<void> write_manifest_entry(const Folder& anel, const OutputFile& file);
 
 /// Writes and syncs the whole manifest for a new ledger.
-[[nodiscard]] Result<void> write_manifest(int anel, const Manifest& manifest);
+[[nodiscard]] Result<void> write_manifest(const Folder& anel, const Manifest& manifest);
 
 /// Deletes all chunks that precede the one containing file `removed`. If the disk is full, fails with `disk_full` and
 /// deletes nothing.
 /// @param removed  a file that retention has durably deleted, along with all earlier files
-[[nodiscard]] Result<void> trim_manifest(int anel, std::uint64_t removed);
+[[nodiscard]] Result<void> trim_manifest(const Folder& anel, std::uint64_t removed);
 
 }  // namespace anel

@@ -7,8 +7,8 @@
 
 #include <fmt/format.h>
 
-#include "common/files/files.hpp"
-#include "common/files/folder.hpp"
+#include "common/files/data_folder/folders.hpp"
+#include "common/files/io/folder.hpp"
 #include "ring/core/ledger.hpp"
 
 namespace anel {
@@ -43,7 +43,7 @@ inline constexpr const char* output_name = "output.txt";
 /// the archive has its final name.
 [[nodiscard]] inline std::string temporary_archive_name(std::uint64_t file) { return waiting_name({.number = file}); }
 /// The folder in `.anel` that holds the indexes. When retention deletes an index, it saves the last entry in
-/// `<number>.last` (see journal/round_index.hpp).
+/// `<number>.last` (see index/round_index.hpp).
 inline constexpr const char* index_folder = "index";
 inline constexpr std::string_view last_ending = ".last";
 /// The path of a file's index, relative to the data folder.

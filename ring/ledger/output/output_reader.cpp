@@ -5,8 +5,9 @@
 #include <algorithm>
 #include <array>
 
-#include "common/files/durable_file.hpp"
-#include "common/files/errors.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/io/durable_file.hpp"
+#include "common/files/io/retry.hpp"
 #include "common/hash/xxh3.hpp"
 #include "ring/ledger/output/removals.hpp"
 #include "ring/ledger/output/text_state.hpp"
@@ -14,7 +15,7 @@
 namespace anel {
 
 OutputReader::OutputReader(const Folders& folders, bool writable)
-    : data_{folders.data.get()}, anel_{folders.anel.get()}, path_{folders.path}, writable_{writable} {}
+    : data_{folders.data}, anel_{folders.anel}, path_{folders.path}, writable_{writable} {}
 
 Result<std::optional<OutputReader>> OutputReader::open(const Folders& folders) {
     OutputReader output{folders, false};
@@ -32,13 +33,13 @@ Result<OutputReader::OpenFile*> OutputReader::opened(std::uint64_t number) const
     // Close other files first, because the output may have more files than the descriptor limit allows.
     std::erase_if(open_, [&](const auto& one) { return one.first != newest().number && !one.second.vouches; });
     auto file = ANEL_TRY(open_text(number));
-    if (!file.fd.valid()) return nullptr;
+    if (!file.handle.valid()) return nullptr;
     return &open_.emplace(number, std::move(file)).first->second;
 }
 
 Result<std::uint64_t> OutputReader::size() const {
     if (!has_newest()) return newest().base;
-    auto status = ANEL_TRY(status_of(open_.rbegin()->second.fd.get(), output_name));
+    auto status = ANEL_TRY(open_.rbegin()->second.handle.status());
     return newest().base + status.bytes;
 }
 
@@ -47,7 +48,7 @@ Result<OutputFile> OutputReader::oldest() const {
     // List the folder instead of checking every manifest entry. The manifest can be much longer, because it still
     // includes files that were deleted by hand.
     std::uint64_t lowest = newest().number;
-    const auto names = ANEL_TRY(list_names(data_, "the data folder"));
+    const auto names = ANEL_TRY(data_.names());
     for (const auto& one : names) {
         const auto number = rotated_number(one).value_or(0);
         if (number > 0 && number < lowest && !ANEL_TRY(is_removed(manifest_.file(number)))) lowest = number;
@@ -130,7 +131,7 @@ Result<std::uint64_t> OutputReader::tail_hash(std::uint64_t end) const {
 }
 
 Result<bool> OutputReader::waits(const OutputFile& file) const {
-    return file.number == 1 ? Result<bool>{false} : is_named(data_, waiting_name(file));
+    return file.number == 1 ? Result<bool>{false} : data_.has(waiting_name(file));
 }
 
 void OutputReader::set_manifest(Manifest manifest) {
@@ -139,9 +140,7 @@ void OutputReader::set_manifest(Manifest manifest) {
     std::erase_if(open_, [&](const auto& one) { return manifest_.is_trimmed(one.first); });
 }
 
-Result<Descriptor> OutputReader::open_output() const {
-    return open_existing(data_, output_name, writable_ ? O_RDWR : O_RDONLY);
-}
+Result<File> OutputReader::open_output() const { return data_.open_file(output_name, writable_ ? O_RDWR : O_RDONLY); }
 
 Result<Manifest> OutputReader::stored_manifest() const {
     auto manifest = read_manifest(anel_);
@@ -150,29 +149,30 @@ Result<Manifest> OutputReader::stored_manifest() const {
 }
 
 Result<bool> OutputReader::open_newest() {
-    for (int attempt = 0; attempt < attempts_max; ++attempt) {
+    return retry_on_race([&]() -> Result<bool> {
         auto manifest = ANEL_TRY(stored_manifest());
         const bool waiting = ANEL_TRY(waits(manifest.back()));
-        auto fd = ANEL_TRY(open_output());
-        if (!fd.valid()) return false;
-        const auto identity = ANEL_TRY(identity_of(fd.get(), output_name));
-        if (!ANEL_TRY(status_of(fd.get(), output_name)).is_regular) {
+        auto handle = ANEL_TRY(open_output());
+        if (!handle.valid()) return false;
+        const auto identity = ANEL_TRY(handle.identity());
+        if (!ANEL_TRY(handle.status()).is_regular()) {
             return unusable(fmt::format("{} is not a regular file", (path_ / output_name).string()), "move it away");
         }
         // A rotation updates the manifest before it replaces output.txt. Check that neither step happened while we were
         // opening the file, so that we know which manifest entry describes it.
         const auto newest_now = ANEL_TRY(read_manifest_range(anel_)).newest;
         const bool waiting_now = ANEL_TRY(waits(manifest.back()));
-        if (waiting != waiting_now || manifest.back().number != newest_now) continue;
+        if (waiting != waiting_now || manifest.back().number != newest_now)
+            return try_again("output.txt was rotated while it was being opened");
         if (waiting) manifest.pop_back();  // the last entry's file has not become output.txt yet
         set_manifest(std::move(manifest));
         // If the file is already open, keep the old descriptor, because a new one would not report earlier write
         // errors.
-        open_.try_emplace(newest().number,
-                          OpenFile{.fd = std::move(fd), .identity = identity, .reservation = {}, .vouches = writable_});
+        open_.try_emplace(
+            newest().number,
+            OpenFile{.handle = std::move(handle), .identity = identity, .reservation = {}, .vouches = writable_});
         return true;
-    }
-    return failure(ErrorCode::io_failed, "output files are being rotated faster than they can be opened");
+    });
 }
 
 Result<OutputReader> OutputReader::open_without_newest(const Folders& folders) {
@@ -185,8 +185,8 @@ Result<OutputReader> OutputReader::open_without_newest(const Folders& folders) {
 Result<void> OutputReader::open_newest_as(Manifest manifest) {
     manifest_ = std::move(manifest);
     auto& file = open_[newest().number];
-    file.fd = ANEL_TRY(open_output());
-    if (file.fd.valid()) file.identity = ANEL_TRY(identity_of(file.fd.get(), output_name));
+    file.handle = ANEL_TRY(open_output());
+    if (file.handle.valid()) file.identity = ANEL_TRY(file.handle.identity());
     return {};
 }
 

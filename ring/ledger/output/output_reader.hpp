@@ -4,8 +4,8 @@
 #include <limits>
 #include <map>
 
-#include "common/files/byte_range.hpp"
-#include "common/files/folder.hpp"
+#include "common/files/data_folder/folders.hpp"
+#include "common/files/io/byte_range.hpp"
 #include "ring/core/config.hpp"
 #include "ring/ledger/output/archive.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
@@ -35,7 +35,7 @@ public:
     /// Uses `manifest` instead of the stored one, which is damaged. A missing output.txt is treated as empty.
     [[nodiscard]] static Result<OutputReader> open_as(Manifest manifest, const Folders& folders);
 
-    [[nodiscard]] bool has_newest() const { return open_.rbegin()->second.fd.valid(); }
+    [[nodiscard]] bool has_newest() const { return open_.rbegin()->second.handle.valid(); }
     /// Returns the file identity of output.txt.
     [[nodiscard]] const FileIdentity& identity() const { return open_.rbegin()->second.identity; }
     [[nodiscard]] const OutputFile& newest() const { return manifest_.back(); }
@@ -58,9 +58,8 @@ public:
     [[nodiscard]] Result<bool> is_removed(const ByteRange& range) const;
     /// Returns the uncompressed size of a rotated file, or nullopt if it was deleted.
     [[nodiscard]] Result<std::optional<std::uint64_t>> size_of(const OutputFile& file) const;
-    /// Returns the descriptor of the file's archive, or nullopt if the text is not read from an archive. The descriptor
-    /// is valid until the next call.
-    [[nodiscard]] std::optional<int> archive_of(const OutputFile& file) const;
+    /// Returns the file's archive, or nullopt if the text is not read from an archive.
+    [[nodiscard]] std::optional<File> archive_of(const OutputFile& file) const;
     /// Returns the uncompressed size of the file's archive and whether it ends cleanly, or nullopt if there is no
     /// archive.
     [[nodiscard]] Result<std::optional<ArchiveEnd>> archive_end(const OutputFile& file) const;
@@ -88,6 +87,11 @@ public:
     /// `modified_externally` if output.txt is too short.
     [[nodiscard]] Result<std::uint64_t> tail_hash(std::uint64_t end) const;
 
+    /// Fails with `modified_externally` if another file has the name that a rotation gives to output.txt.
+    [[nodiscard]] Result<void> check_rotated_name() const;
+    /// Whether the file still has its hidden name, because it has not become output.txt yet.
+    [[nodiscard]] Result<bool> waits(const OutputFile& file) const;
+
     /// Reopens output.txt if `file` is newer than the open file. This does not modify the folder, so it is safe for
     /// read-only callers.
     /// Fails like open(), with `modified_externally` if output.txt is missing, or with `ledger_damaged` if the manifest
@@ -107,7 +111,7 @@ protected:
         friend bool operator==(const WhichArchive&, const WhichArchive&) = default;
     };
     struct OpenFile {
-        Descriptor fd;
+        File handle;
         FileIdentity identity;
         Reservation reservation;
         Round opened_after{std::numeric_limits<std::uint64_t>::max()};  ///< see OutputWriter::opened_after()
@@ -123,20 +127,19 @@ protected:
     [[nodiscard]] Result<void> open_newest_as(Manifest manifest);
     void set_manifest(Manifest manifest);
     /// @param access  the preferred open() mode; ignored by read-only instances
-    [[nodiscard]] Result<Descriptor> open_rotated(const std::string& file, int access) const;
+    [[nodiscard]] Result<File> open_rotated(const std::string& file, int access) const;
     /// Returns the file with this number, opening it if necessary, or null if it was deleted.
     [[nodiscard]] Result<OpenFile*> opened(std::uint64_t number) const;
-    [[nodiscard]] Result<bool> waits(const OutputFile& file) const;
 
-    int data_;  ///< `data_` and `anel_` are directory descriptors that this class does not own
-    int anel_;
+    Folder data_;
+    Folder anel_;
     std::filesystem::path path_;  ///< the data folder, for error messages
     Manifest manifest_;
     mutable std::map<std::uint64_t, OpenFile> open_;  ///< keyed by file number; always includes the newest
 
 private:
     [[nodiscard]] Result<std::optional<OutputFile>> missing_before(const OutputFile& oldest) const;
-    [[nodiscard]] Result<Descriptor> open_output() const;
+    [[nodiscard]] Result<File> open_output() const;
     [[nodiscard]] Result<Manifest> stored_manifest() const;
     [[nodiscard]] std::uint64_t bytes_of_file(std::uint64_t number) const {
         return end_of(number) - manifest_.file(number).base;

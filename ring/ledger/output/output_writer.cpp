@@ -6,8 +6,10 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "common/files/errors.hpp"
-#include "common/files/fail_points.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/io/env.hpp"
+#include "common/files/io/fail_points.hpp"
+#include "common/files/io/stored_bytes.hpp"
 #include "common/text/plural.hpp"
 #include "ring/ledger/output/unreadable.hpp"
 
@@ -33,9 +35,9 @@ Result<OutputWriter> OutputWriter::open_as(Manifest manifest, const Folders& fol
 }
 
 Result<void> OutputWriter::create(const Folders& folders) {
-    const auto fd = ANEL_TRY(open_or_make(folders.data.get(), output_name, 0660));
-    if (sys::fsync(fd.get()) != 0) return sync_failure(output_name, errno);
-    return fsync_folder(folders.data.get(), "the data folder");
+    const auto handle = ANEL_TRY(folders.data.open_or_create(output_name, 0660));
+    ANEL_TRY(handle.sync());
+    return folders.data.sync();
 }
 
 Result<OutputWriter::OpenFile*> OutputWriter::opened_to_write(std::uint64_t number) const {
@@ -49,7 +51,7 @@ Result<void> OutputWriter::reserve(std::uint64_t from, std::uint64_t end) {
     const auto& one = manifest_.with_offset(from);
     auto* file = ANEL_TRY(opened(one.number));
     if (file == nullptr || file->archive) return {};
-    return file->reservation.ensure(file->fd.get(), from - one.base, end - one.base, "output.reserve", output_name);
+    return file->reservation.ensure(file->handle, from - one.base, end - one.base, "output.reserve");
 }
 
 Result<void> OutputWriter::write(std::string_view text, std::uint64_t offset) {
@@ -58,19 +60,19 @@ Result<void> OutputWriter::write(std::string_view text, std::uint64_t offset) {
     const auto& one = manifest_.with_offset(offset);
     const auto* file = ANEL_TRY(opened_to_write(one.number));
     if (file == nullptr) return {};
-    const int fd = file->fd.get();
+    const File& handle = file->handle;
     const std::uint64_t at = offset - one.base;
     const auto bytes = as_bytes(text);
     // In tests, split the write in two so that a failure can be injected halfway through.
     const std::size_t cut = fail_points::hook != nullptr ? bytes.size() / 2 : 0;
     if (cut > 0) {
-        ANEL_TRY(write_all(fd, {bytes.first(cut)}, at, "output.first_half", output_name));
+        ANEL_TRY(handle.write({bytes.first(cut)}, at, "output.first_half"));
     }
-    ANEL_TRY(write_all(fd, {bytes.subspan(cut)}, at + cut, "output.middle", output_name));
+    ANEL_TRY(handle.write({bytes.subspan(cut)}, at + cut, "output.middle"));
     const auto block_of = [](std::uint64_t byte) { return byte / write_back_bytes * write_back_bytes; };
     const auto begin = block_of(at);
     if (const auto end = block_of(at + bytes.size()); begin < end) {
-        sys::start_write_back(fd, static_cast<off_t>(begin), static_cast<off_t>(end - begin));
+        handle.start_write_back({begin, end});
     }
     return {};
 }
@@ -104,7 +106,7 @@ Result<void> OutputWriter::write_filler(std::uint64_t begin, std::uint64_t end) 
             const auto& one = manifest_.with_offset(offset);
             const auto here = part.substr(0, std::min<std::uint64_t>(part.size(), end_of(one.number) - offset));
             if (const auto* file = ANEL_TRY(opened_to_write(one.number))) {
-                ANEL_TRY(write_all(file->fd.get(), {as_bytes(here)}, offset - one.base, "output.filler", output_name));
+                ANEL_TRY(file->handle.write({as_bytes(here)}, offset - one.base, "output.filler"));
             }
             part.remove_prefix(here.size());
             offset += here.size();
@@ -116,7 +118,7 @@ Result<void> OutputWriter::write_filler(std::uint64_t begin, std::uint64_t end) 
 Result<void> OutputWriter::cut_off(std::uint64_t end) {
     if (ANEL_TRY(size()) <= end) return {};
     const auto left = static_cast<off_t>(end - std::min(end, newest().base));
-    if (sys::truncate(open_.rbegin()->second.fd.get(), left) != 0) return io_failure("truncate output.txt", errno);
+    ANEL_TRY(open_.rbegin()->second.handle.truncate(static_cast<std::uint64_t>(left)));
     return {};
 }
 
@@ -125,7 +127,7 @@ Result<void> OutputWriter::make_durable(std::uint64_t from) {
     if (effect.error != 0) return sync_failure(output_name, effect.error);
     for (auto number = manifest_.with_offset(from).number;; number = manifest_.after(number).number) {
         auto found = ANEL_TRY(opened(number));
-        if (found != nullptr && sys::fdatasync(found->fd.get()) != 0) return sync_failure(output_name, errno);
+        if (found != nullptr) ANEL_TRY(found->handle.sync_data());
         if (number == newest().number) return {};
     }
 }
@@ -139,7 +141,7 @@ void OutputWriter::evict_old_text(std::uint64_t begin, std::uint64_t end) const 
     };
     const off_t from = old_part_at(begin);
     const off_t to = old_part_at(end);
-    if (from < to) ::posix_fadvise(open_.rbegin()->second.fd.get(), from, to - from, POSIX_FADV_DONTNEED);
+    if (from < to) ::posix_fadvise(open_.rbegin()->second.handle.fd(), from, to - from, POSIX_FADV_DONTNEED);
 }
 
 void OutputWriter::opened_before(Round round) {
@@ -147,7 +149,7 @@ void OutputWriter::opened_before(Round round) {
         file.opened_after = std::min(file.opened_after, round);
         file.vouches = true;
         constexpr std::uint64_t page_bytes_max = 64 * 1024;
-        if (const auto status = status_at(file.fd.get(), "")) {
+        if (const auto status = file.handle.status()) {
             const auto pages = (status->bytes + page_bytes_max - 1) / page_bytes_max;
             file.suspect_bytes = std::min(file.suspect_bytes, pages * page_bytes_max);
         }
@@ -174,7 +176,7 @@ Result<std::size_t> OutputWriter::read_stored(std::span<std::byte> into, std::ui
     if (file == nullptr) return 0;
     const auto& one = manifest_.with_offset(offset);
     into = into.first(std::min<std::uint64_t>(into.size(), end_of(one.number) - offset));
-    return read_from_disk(file->fd.get(), into, offset - one.base, output_name);
+    return read_from_disk(file->handle, into, offset - one.base);
 }
 
 Result<bool> OutputWriter::is_stored_from(std::uint64_t offset) const {
@@ -186,9 +188,9 @@ Result<bool> OutputWriter::is_stored_from(std::uint64_t offset) const {
         if (const auto* file = ANEL_TRY(plain_file_at(offset))) {
             cached.resize(bytes);
             const auto compare = [&](std::size_t got) {
-                return is_stored(file->fd.get(), BytesView{cached}.first(got), offset - one.base, output_name);
+                return is_stored(file->handle, BytesView{cached}.first(got), offset - one.base);
             };
-            const auto is_same = read_at(file->fd.get(), cached, offset - one.base, output_name).and_then(compare);
+            const auto is_same = file->handle.read(cached, offset - one.base).and_then(compare);
             if (!ANEL_TRY(if_unreadable(is_same, false))) return false;
         }
         offset += bytes;
@@ -198,13 +200,13 @@ Result<bool> OutputWriter::is_stored_from(std::uint64_t offset) const {
 
 Result<void> OutputWriter::drop_cache_from(std::uint64_t offset) const {
     for (;; offset = end_of(manifest_.with_offset(offset).number)) {
-        if (const auto* file = ANEL_TRY(plain_file_at(offset))) drop_cache(file->fd.get());
+        if (const auto* file = ANEL_TRY(plain_file_at(offset))) drop_cache(file->handle);
         if (!is_rotated(offset)) return {};
     }
 }
 
 Result<std::uint64_t> OutputWriter::checked_size(std::uint64_t bytes) const {
-    const auto status = status_if_same(data_, output_name, identity().inode);
+    const auto status = data_.find_same(output_name, identity().inode);
     if (!status) {
         return modified_externally("output.txt was removed or replaced while the ring was running",
                                    hints::adopt(path_, "restore the original file, or "));
@@ -230,7 +232,8 @@ void OutputWriter::take(OutputWriter other) {
 
 void OutputWriter::forget_removed() {
     std::erase_if(open_, [&](const auto& one) {
-        const auto status = one.first != newest().number ? status_at(one.second.fd.get(), "") : std::nullopt;
+        if (one.first == newest().number) return false;
+        const auto status = one.second.handle.status();
         return status && status->link_count == 0;
     });
 }

@@ -91,14 +91,14 @@ public:
     [[nodiscard]] Result<void> show_move();
 
 private:
-    OutputWriter(const Folders& folders) : OutputReader{folders, true}, journal_{folders.journal.get()} {}
+    OutputWriter(const Folders& folders) : OutputReader{folders, true}, journal_{folders.journal} {}
     /// Like opened(), but keeps the file open so that write errors are reported. Returns null for an archive.
     [[nodiscard]] Result<OpenFile*> opened_to_write(std::uint64_t number) const;
     /// Returns the file containing `offset`, or null if it was deleted or compressed.
     [[nodiscard]] Result<OpenFile*> plain_file_at(std::uint64_t offset) const;
     [[nodiscard]] Result<void> name_rotated(const OutputFile& next);
 
-    int journal_;
+    Folder journal_;
     std::uint64_t shown_ = 1;  ///< the newest file for which show_move() has completed
 };
 

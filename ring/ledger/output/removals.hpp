@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/files/folder.hpp"
+#include "common/files/data_folder/folders.hpp"
 
 namespace anel {
 
@@ -19,7 +19,7 @@ class OutputReader;
 
 /// Returns nullopt if the ledger has no such record.
 /// @param anel  the ledger's folder
-[[nodiscard]] Result<std::optional<std::uint64_t>> removed_up_to(int anel);
+[[nodiscard]] Result<std::optional<std::uint64_t>> removed_up_to(const Folder& anel);
 
 /// Durably records that the files up to `number` may be missing.
 [[nodiscard]] Result<void> record_removal(const Folders& folders, std::uint64_t number);

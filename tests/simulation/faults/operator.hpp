@@ -1,7 +1,7 @@
 // A simulated operator, who runs the real commands at random times and follows the hints in nodes' fatal errors.
 #pragma once
 
-#include "common/files/files.hpp"
+#include "common/files/io/system_calls.hpp"
 #include "tests/simulation/cluster.hpp"
 
 namespace anel::simulation {

@@ -11,7 +11,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "common/files/env.hpp"
+#include "common/files/io/env.hpp"
 
 namespace anel::simulation {
 

@@ -10,7 +10,7 @@
 #include <mutex>
 #include <optional>
 
-#include "common/files/fail_points.hpp"
+#include "common/files/io/fail_points.hpp"
 
 namespace anel::fail_points {
 namespace {

@@ -1,4 +1,4 @@
-// Triggers faults at the ledger's named fail points (common/files/fail_points.hpp). This code is linked only into the tests
+// Triggers faults at the ledger's named fail points (common/files/io/fail_points.hpp). This code is linked only into the tests
 // and `failing_aneld`, never into production binaries.
 //
 // ANEL_FAIL_POINTS="name=action[@N][,...]": triggers the action the Nth time that the point is reached (default 1)
@@ -21,8 +21,7 @@
 // the first start: probe.write ledger.write ledger.before_link
 // a repair: repair.write repair.before_link; a backup: backup.write
 // a new named reader: reader.write reader.before_link; retention: index.last.write index.last.before_link
-// each fsync of a folder (named as in its error message): sync the data folder, sync .anel/journal,
-//   sync a checkpoint, ...
+// each fsync of a folder, by the last part of its path: sync .anel, sync journal, sync checkpoint, ...
 #pragma once
 
 #include <string_view>

@@ -48,7 +48,7 @@ struct Original {
     }
     [[nodiscard]] fs::path path() const { return folder.path(); }
 
-    Folder folder;
+    TestFolder folder;
     std::unique_ptr<FileLedger> node;
     SegmentNumber segment;
     std::uint64_t rounds = 0;
@@ -126,7 +126,7 @@ struct Case {
     }
 
     Original original;
-    Folder backup;
+    TestFolder backup;
     std::string old_text;
 };
 
@@ -244,7 +244,7 @@ BOOST_AUTO_TEST_CASE(an_update_replaces_a_file_with_its_archive_only_if_both_mat
 
 BOOST_AUTO_TEST_CASE(a_backup_keeps_old_files_that_retention_has_removed_from_the_original) {
     Original original;
-    const Folder target;
+    const TestFolder target;
     original.play("a");
     original.node.reset();
     overwrite(original.path() / output_name, original.text.size(), "{a gap}\n");

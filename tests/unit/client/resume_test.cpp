@@ -43,7 +43,7 @@ BOOST_AUTO_TEST_CASE(a_producer_state_round_trips_as_text_and_corruption_is_dete
 }
 
 BOOST_AUTO_TEST_CASE(a_state_file_is_refused_if_a_newer_version_has_appended_to_it) {
-    const test_disk::Folder folder;
+    const test_disk::TestFolder folder;
     const std::string newer = R"({"version":2})";
     std::ofstream{folder.file()} << command::line_of_state({}, {})
                                  << fmt::format("{} {:016x}\n", newer, XXH3_64bits(newer.data(), newer.size()));
@@ -70,7 +70,7 @@ BOOST_AUTO_TEST_CASE(the_saved_state_counts_the_durable_messages_of_a_partly_sto
 }
 
 BOOST_AUTO_TEST_CASE(a_state_file_with_a_torn_last_line_yields_the_previous_state) {
-    const test_disk::Folder folder;
+    const test_disk::TestFolder folder;
     const auto before = state_with_batches();
     auto after = before;
     after.settle(630);
@@ -84,7 +84,7 @@ BOOST_AUTO_TEST_CASE(a_state_file_with_a_torn_last_line_yields_the_previous_stat
 }
 
 BOOST_AUTO_TEST_CASE(saving_a_state_syncs_its_file_and_never_retries_a_failed_sync) {
-    const test_disk::Folder folder;
+    const test_disk::TestFolder folder;
     auto file = command::StateFile::open(folder.file());
     auto state = state_with_batches();
     test_disk::synced.clear();

@@ -21,7 +21,7 @@ namespace {
 /// Keys that are told apart by their letter.
 Certificate pair_of(char letter) { return {std::string(40, letter), std::string(40, letter), {}}; }
 
-Folders open(const Folder& folder) {
+Folders open(const TestFolder& folder) {
     auto folders = open_data_folder(folder.path(), std::nullopt);
     BOOST_REQUIRE_MESSAGE(folders, error_text(folders));
     const auto made = make_inner_folders(*folders);
@@ -55,7 +55,7 @@ BOOST_AUTO_TEST_CASE(a_power_cut_never_leaves_a_ring_that_requires_keys_but_has_
 }
 
 BOOST_AUTO_TEST_CASE(nodes_that_create_the_key_pair_concurrently_end_up_sharing_one) {
-    const Folder folder;
+    const TestFolder folder;
     const Folders folders = open(folder);
     std::array<std::string, 8> keys;
     std::vector<std::thread> makers;
@@ -74,7 +74,7 @@ BOOST_AUTO_TEST_CASE(nodes_that_create_the_key_pair_concurrently_end_up_sharing_
 }
 
 BOOST_AUTO_TEST_CASE(only_the_owner_of_the_folder_can_read_the_secret_key) {
-    const Folder folder;
+    const TestFolder folder;
     const Folders folders = open(folder);
     BOOST_REQUIRE(server_certificate(folders).has_value());
     BOOST_REQUIRE(add_key(folders, "alice", {pair_of('b').public_key}).value());
@@ -83,7 +83,7 @@ BOOST_AUTO_TEST_CASE(only_the_owner_of_the_folder_can_read_the_secret_key) {
 }
 
 BOOST_AUTO_TEST_CASE(a_client_key_cannot_be_added_or_removed_twice) {
-    const Folder folder;
+    const TestFolder folder;
     const Folders folders = open(folder);
     BOOST_TEST(clients_with_keys(folders).value().empty());
     BOOST_TEST(!revoke_key(folders, "alice").value());
@@ -98,8 +98,8 @@ BOOST_AUTO_TEST_CASE(a_client_key_cannot_be_added_or_removed_twice) {
 
 // Else the ring would serve everybody after a restore or a repair.
 BOOST_AUTO_TEST_CASE(keys_survive_a_backup_and_the_creation_of_a_new_ledger) {
-    const Folder folder;
-    const Folder copy;
+    const TestFolder folder;
+    const TestFolder copy;
     const auto ledger = must_open(options_for(folder));
     const Folders folders = open(folder);
     const auto pair = server_certificate(folders);
@@ -107,7 +107,7 @@ BOOST_AUTO_TEST_CASE(keys_survive_a_backup_and_the_creation_of_a_new_ledger) {
 
     const auto copied = backup(folder.path(), copy.path());
     BOOST_REQUIRE_MESSAGE(copied, error_text(copied));
-    const auto adopted = repair({.folder = copy.path(), .mode = RepairMode::adopt, .dry_run = false, .boot = {}});
+    const auto adopted = repair({.folder = copy.path(), .mode = RepairMode::adopt, .boot = {}});
     BOOST_REQUIRE_MESSAGE(adopted, error_text(adopted));
     BOOST_TEST(adopted->adopted);
     const Folders restored = open(copy);

@@ -27,7 +27,7 @@ SegmentNumber fill(FileLedger& ledger, SegmentNumber segment, std::uint64_t from
     return segment;
 }
 
-void require_clean(const Folder& folder) {
+void require_clean(const TestFolder& folder) {
     auto report = verify_ledger(folder.path());
     BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(!report->difference, report->difference.value_or(""));
@@ -36,7 +36,7 @@ void require_clean(const Folder& folder) {
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(a_checkpoint_trims_the_segments_that_it_fully_covers) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     auto segment = must_grant(*ledger, 0).segment;
     segment = fill(*ledger, segment, 1, 8);
@@ -56,7 +56,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_trims_the_segments_that_it_fully_covers) {
 
 // Regression: a node remembers sessions only in memory, or only for a limited time.
 BOOST_AUTO_TEST_CASE(a_restart_from_a_checkpoint_restores_the_session_table) {
-    const Folder folder;
+    const TestFolder folder;
     Tip tip;
     {
         auto ledger = must_open(options_for(folder));
@@ -83,7 +83,7 @@ BOOST_AUTO_TEST_CASE(a_restart_from_a_checkpoint_restores_the_session_table) {
 }
 
 BOOST_AUTO_TEST_CASE(a_checkpoint_keeps_the_start_of_the_idempotency_window) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     auto folders = open_folder_to_read(options_for(folder).folder).value();
     BOOST_REQUIRE(open_inner_folders(folders).value());
@@ -98,7 +98,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_keeps_the_start_of_the_idempotency_window) {
 }
 
 BOOST_AUTO_TEST_CASE(a_node_that_was_paused_during_trimming_catches_up_from_the_checkpoint) {
-    const Folder folder;
+    const TestFolder folder;
     auto sleeper = must_open(options_for(folder));
     auto ledger = must_open(options_for(folder));
     auto segment = must_grant(*ledger, 0).segment;
@@ -120,7 +120,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_was_paused_during_trimming_catches_up_from_the_
 
 // Regression: a frozen node publishes an old checkpoint after a newer one has trimmed the journal.
 BOOST_AUTO_TEST_CASE(a_delayed_older_checkpoint_changes_nothing) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     auto segment = must_grant(*ledger, 0).segment;
     segment = fill(*ledger, segment, 1, 2);
@@ -135,7 +135,7 @@ BOOST_AUTO_TEST_CASE(a_delayed_older_checkpoint_changes_nothing) {
 }
 
 BOOST_AUTO_TEST_CASE(a_node_uses_the_previous_checkpoint_if_the_newest_is_damaged) {
-    const Folder folder;
+    const TestFolder folder;
     {
         auto ledger = must_open(options_for(folder));
         auto segment = must_grant(*ledger, 0).segment;
@@ -160,7 +160,7 @@ BOOST_AUTO_TEST_CASE(a_node_uses_the_previous_checkpoint_if_the_newest_is_damage
 
 // Regression: a frozen candidate reuses the number of a segment that has been trimmed.
 BOOST_AUTO_TEST_CASE(a_grant_is_void_if_a_paused_node_reuses_a_trimmed_segment_number) {
-    const Folder folder;
+    const TestFolder folder;
     const auto first = must_grant(*must_open(options_for(folder)), 0);
     // The sleeper stops in front of its link, while the others go on and trim its number.
     const int sleeper = start_process([&] {
@@ -188,7 +188,7 @@ BOOST_AUTO_TEST_CASE(a_grant_is_void_if_a_paused_node_reuses_a_trimmed_segment_n
 }
 
 BOOST_AUTO_TEST_CASE(no_checkpoint_is_published_after_a_failed_sync_of_the_output) {
-    const Folder folder;
+    const TestFolder folder;
     auto options = options_for(folder);
     std::atomic<int> errors{0};
     options.durable = [&](const tl::expected<Round, Error>& round) { errors += round ? 0 : 1; };
@@ -210,7 +210,7 @@ BOOST_AUTO_TEST_CASE(a_node_survives_a_full_disk_during_its_first_checkpoint) {
     const Intercept disk{[&](const FileCall& call, const SystemCall& make) {
         return is_full && call.kind == FileCall::make_folder ? fail_with(ENOSPC) : make();
     }};
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     const auto segment = must_grant(*ledger, 0).segment;
     must_append(*ledger, segment, make_round(1));
@@ -225,7 +225,7 @@ BOOST_AUTO_TEST_CASE(a_node_survives_a_full_disk_during_its_first_checkpoint) {
 
 /// A checkpoint takes only the headers of most records, but it may have to write the text of the last one.
 BOOST_AUTO_TEST_CASE(a_checkpoint_fails_if_its_last_record_was_edited) {
-    const Folder folder;
+    const TestFolder folder;
     auto options = options_for(folder);
     std::optional<Error> error;
     options.durable = [&](const tl::expected<Round, Error>& round) {
@@ -247,7 +247,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_fails_if_its_last_record_was_edited) {
 
 /// The checkpoint's thread tells it the node, but the node may decide, rotate or ask for an epoch before it hears.
 BOOST_AUTO_TEST_CASE(a_failed_checkpoint_is_reported_by_the_next_ledger_call) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     auto segment = must_grant(*ledger, 0).segment;
     segment = fill(*ledger, segment, 1, 2);
@@ -257,7 +257,7 @@ BOOST_AUTO_TEST_CASE(a_failed_checkpoint_is_reported_by_the_next_ledger_call) {
     }
     const auto told = [](const auto& refused) {
         BOOST_TEST((refused.error().code == ErrorCode::io_failed));
-        BOOST_TEST(refused.error().message() == "cannot write a checkpoint: Input/output error");
+        BOOST_TEST(refused.error().message().ends_with("/checkpoint: Input/output error"));
     };
     told(ledger->write_record(segment, make_round(3)));
     told(ledger->rotate(segment, Round{2}, std::nullopt));

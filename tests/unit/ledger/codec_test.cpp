@@ -7,10 +7,10 @@
 #include <boost/test/unit_test.hpp>
 #include <random>
 
-#include "common/files/fail_points.hpp"
-#include "common/files/file_header.hpp"
+#include "common/files/data_folder/file_header.hpp"
+#include "common/files/io/fail_points.hpp"
 #include "common/hash/crc32c.hpp"
-#include "ring/ledger/journal/record.hpp"
+#include "ring/ledger/record.hpp"
 #include "tests/support/fail_points/fail_points.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
@@ -129,20 +129,20 @@ BOOST_AUTO_TEST_CASE(an_incomplete_or_damaged_header_is_not_recognized) {
     Header written;
     written.crc = crc_of_header(written);
     BOOST_TEST(written.crc == crc32c(bytes_of(written.kept)));
-    const Descriptor file{::memfd_create("header", MFD_CLOEXEC)};
-    BOOST_REQUIRE(::pwrite(file.get(), &written, sizeof written, offset) == sizeof written);
-    auto read = read_header<Header>(file.get(), offset, "a header");
+    const auto file = File::in_memory("header", "").value();
+    BOOST_REQUIRE(::pwrite(file.fd(), &written, sizeof written, offset) == sizeof written);
+    auto read = read_header<Header>(file, offset);
     BOOST_REQUIRE(read);
     BOOST_TEST((read->magic == written.magic));
     BOOST_TEST(read->kept == 7U);
     BOOST_TEST(read->crc == crc_of_header(*read));
     for (const std::uint64_t bytes : {sizeof written - 1, sizeof written.magic, std::size_t{0}}) {
-        BOOST_REQUIRE(::ftruncate(file.get(), static_cast<off_t>(offset + bytes)) == 0);
-        read = read_header<Header>(file.get(), offset, "a header");
+        BOOST_REQUIRE(::ftruncate(file.fd(), static_cast<off_t>(offset + bytes)) == 0);
+        read = read_header<Header>(file, offset);
         BOOST_REQUIRE(read);
         BOOST_TEST((read->magic == std::array<char, 8>{}));
     }
-    BOOST_TEST(!read_header<Header>(-1, 0, "a header"));
+    BOOST_TEST(!read_header<Header>(File{}, 0));
 }
 
 BOOST_AUTO_TEST_CASE(invalid_fail_point_specifications_are_refused) {

@@ -92,7 +92,7 @@ int live(const LedgerOptions& options, const DurableReports& reports) {
 }
 
 /// Another node recovers and goes on; all promises are checked.
-void recover(const Folder& folder, std::uint64_t reports) {
+void recover(const TestFolder& folder, std::uint64_t reports) {
     auto ledger = must_open(options_for(folder));
     auto history = ledger->read({0});
     BOOST_REQUIRE_MESSAGE(history.has_value(), error_text(history));
@@ -125,7 +125,7 @@ BOOST_AUTO_TEST_CASE(a_crash_at_any_system_call_loses_no_durable_round) {
         int code = crash_status;
         for (int calls = 0; code != 0; calls += static_cast<int>(anel::testing::sample_stride())) {
             BOOST_TEST_CONTEXT("call " << calls << (cut == CrashPoint::before ? ", before" : ", within a write")) {
-                const Folder folder;
+                const TestFolder folder;
                 const DurableReports reports;
                 code = run_in_child([&] {
                     const Intercept crashing{crash_after(calls, cut)};
@@ -144,7 +144,7 @@ BOOST_AUTO_TEST_CASE(the_next_node_completes_a_recovery_that_crashed_at_any_poin
         int code = crash_status;
         for (int calls = 0; code != 0; ++calls) {
             BOOST_TEST_CONTEXT("boot " << other_boot << ", call " << calls) {
-                const Folder folder;
+                const TestFolder folder;
                 auto options = options_for(folder);
                 options.boot = boot('A');
                 {
@@ -182,7 +182,7 @@ BOOST_AUTO_TEST_CASE(the_ledger_survives_a_crash_at_every_fail_point) {
           "output.prepared",        "manifest.write",    "output.before_rename", "output.renamed", "checkpoint.write",
           "checkpoint.before_link", "trim.unlink"}) {
         BOOST_TEST_CONTEXT(point) {
-            const Folder folder;
+            const TestFolder folder;
             const DurableReports reports;
             const int code = run_in_child([&] {
                 static_cast<void>(fail_points::arm(std::string{point} + "=exit"));

@@ -38,15 +38,14 @@ bool survives_a_shortage(const Call& call) {
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(the_ledger_waits_for_a_free_descriptor_whenever_it_opens_a_file) {
-    const Folder folder;
+    const TestFolder folder;
     for (const auto* inner : {"journal", "checkpoint"})
         std::filesystem::create_directories(folder.path() / ".anel" / inner);
     auto folders = open_key_folders(folder.path()).value();
     auto nodes = RegisterFiles::open(folder.path()).value();
 
-    BOOST_TEST(
-        survives_a_shortage([&] { return NewFile::create(folders.anel.get(), {.kind = "test", .what = "a file"}); }));
-    BOOST_TEST(survives_a_shortage([&] { return list_names(folders.anel.get(), "a folder"); }));
+    BOOST_TEST(survives_a_shortage([&] { return NewFile::create(folders.anel, {.kind = "test"}); }));
+    BOOST_TEST(survives_a_shortage([&] { return folders.anel.names(); }));
     BOOST_TEST(survives_a_shortage([&] { return open_inner_folders(folders); }));
     BOOST_TEST(survives_a_shortage([&] { return open_data_folder(folder.path(), std::nullopt); }));
     BOOST_TEST(survives_a_shortage([&] { return open_folder_to_read(folder.path()); }));

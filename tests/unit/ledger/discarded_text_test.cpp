@@ -30,7 +30,7 @@ struct WithTornText {
         return found;
     }
 
-    Folder folder;
+    TestFolder folder;
     std::string torn = text_of(2).substr(0, 30);
     LedgerOptions options = options_for(folder);
     std::vector<std::string> warnings;
@@ -78,8 +78,8 @@ BOOST_FIXTURE_TEST_CASE(a_losing_candidate_saves_no_copy_of_the_winners_text, Wi
 }
 
 BOOST_AUTO_TEST_CASE(a_segment_restored_from_a_backup_is_refused_unless_it_is_provably_complete) {
-    const Folder folder;
-    const Folder target;
+    const TestFolder folder;
+    const TestFolder target;
     auto ledger = must_open(options_for(folder));
     must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
     BOOST_REQUIRE(backup(folder.path(), target.path()).has_value());

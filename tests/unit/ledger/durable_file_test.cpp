@@ -1,5 +1,5 @@
 // New files are created atomically, and leftover temporary files are cleaned up.
-#include "common/files/durable_file.hpp"
+#include "common/files/io/durable_file.hpp"
 
 #include <signal.h>
 
@@ -37,7 +37,7 @@ std::set<std::string> texts_after(const PowerCut& cut, const std::string& name) 
 
 BOOST_AUTO_TEST_CASE(a_power_cut_leaves_either_the_old_or_the_new_file_contents) {
     RecordingDisk disk;
-    const auto path = disk.folder() / "state";
+    const auto folder = Folder::open(disk.folder()).value();
     const auto check = [&](const std::string& before, const std::string& after) {
         std::set<std::string> seen;
         for (const auto& moment : disk.take_moments()) seen.merge(texts_after(moment.cut, "state"));
@@ -47,10 +47,10 @@ BOOST_AUTO_TEST_CASE(a_power_cut_leaves_either_the_old_or_the_new_file_contents)
     const std::string first(2000, 'a');
     const std::string second(3000, 'b');
     disk.record();
-    BOOST_REQUIRE(create_file(path, first, 0600).value());
+    BOOST_REQUIRE(create_file(folder, "state", {.kind = "test"}, {as_bytes(first)}).value());
     check("no file", first);
     disk.record();
-    BOOST_REQUIRE(replace_file(path, second));
+    BOOST_REQUIRE(replace_file(folder, "state", second));
     check(first, second);
 }
 
@@ -58,18 +58,19 @@ BOOST_AUTO_TEST_CASE(an_existing_name_is_not_replaced_even_without_hard_links) {
     for (const bool has_links : {true, false}) {
         std::optional<Intercept> without_links;
         if (!has_links) without_links.emplace(failing(FileCall::link, EPERM));
-        const Folder folder;
-        BOOST_TEST(create_file(folder.path() / "key", "first", 0600).value());
-        BOOST_TEST(!create_file(folder.path() / "key", "second", 0600).value());
+        const TestFolder folder;
+        const auto keys = Folder::open(folder.path()).value();
+        BOOST_TEST(create_file(keys, "key", {.kind = "test"}, {as_bytes("first")}).value());
+        BOOST_TEST(!create_file(keys, "key", {.kind = "test"}, {as_bytes("second")}).value());
         BOOST_TEST(content_of(folder.path() / "key") == "first");
         BOOST_TEST(files_in(folder.path()) == 1U);
     }
 }
 
 BOOST_AUTO_TEST_CASE(temporary_files_are_deleted_only_after_their_process_has_died) {
-    const Folder folder;
-    const auto fd = open_folder_of(folder.path() / "file").value();
-    const auto begin = [&] { return NewFile::create(fd.get(), {.kind = "test", .what = "a file"}).value(); };
+    const TestFolder folder;
+    const auto opened = Folder::open(folder.path()).value();
+    const auto begin = [&] { return NewFile::create(opened, {.kind = "test"}).value(); };
     BOOST_TEST(run_in_child([&] {
                    const auto left = begin();
                    return ::raise(SIGKILL);

@@ -19,7 +19,7 @@ BOOST_AUTO_TEST_SUITE(external_changes)
 namespace {
 
 /// Five rounds in five segments; a checkpoint behind round 3, so segments 3 to 6 are not yet trimmed.
-void make_ledger(const Folder& folder) {
+void make_ledger(const TestFolder& folder) {
     auto ledger = must_open(options_for(folder));
     auto segment = must_grant(*ledger, 0).segment;
     for (std::uint64_t round = 1; round <= 5; ++round) {
@@ -32,7 +32,7 @@ void make_ledger(const Folder& folder) {
     }
 }
 
-std::map<std::string, std::string> contents(const Folder& folder) {
+std::map<std::string, std::string> contents(const TestFolder& folder) {
     std::map<std::string, std::string> all;
     for (const auto& entry : fs::recursive_directory_iterator{folder.path()}) {
         all[entry.path().string()] = entry.is_regular_file() ? content_of(entry.path()) : "";
@@ -41,7 +41,7 @@ std::map<std::string, std::string> contents(const Folder& folder) {
 }
 
 /// Opens, and reads as a node does when it starts.
-Error refusal(const Folder& folder) {
+Error refusal(const TestFolder& folder) {
     auto ledger = FileLedger::open(options_for(folder));
     if (!ledger) {
         return ledger.error();
@@ -97,7 +97,7 @@ BOOST_AUTO_TEST_CASE(a_node_refuses_to_start_on_a_folder_that_another_program_ch
     };
     for (const auto& deed : deeds) {
         BOOST_TEST_CONTEXT(deed.name) {
-            const Folder folder;
+            const TestFolder folder;
             make_ledger(folder);
             deed.hands(folder.path());
             const auto before = contents(folder);
@@ -116,7 +116,7 @@ BOOST_AUTO_TEST_CASE(a_node_refuses_to_start_on_a_folder_that_another_program_ch
 BOOST_AUTO_TEST_CASE(the_removal_of_the_first_segment_is_noticed) {
     // Without a checkpoint, an empty journal looks like that of a new ledger.
     for (const char* part : {".anel/journal", ".anel/journal/1"}) {
-        const Folder folder;
+        const TestFolder folder;
         {
             auto ledger = must_open(options_for(folder));
             must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
@@ -149,7 +149,7 @@ BOOST_AUTO_TEST_CASE(external_changes_are_detected_before_the_next_round_is_deci
     };
     for (const auto& deed : deeds) {
         BOOST_TEST_CONTEXT(deed.name) {
-            const Folder folder;
+            const TestFolder folder;
             make_ledger(folder);
             auto ledger = must_open(options_for(folder));
             static_cast<void>(ledger->read({0}));
@@ -169,7 +169,7 @@ BOOST_AUTO_TEST_CASE(an_edit_of_the_output_is_detected_at_the_next_checkpoint) {
     // In the newest large round, and in the one before it.
     for (const std::uint64_t before_end : {10U, 1'000'000U}) {
         BOOST_TEST_CONTEXT(before_end << " bytes before the end") {
-            const Folder folder;
+            const TestFolder folder;
             auto options = options_for(folder);
             std::string why;
             options.durable = [&](const tl::expected<Round, Error>& durable) {
@@ -193,8 +193,7 @@ BOOST_AUTO_TEST_CASE(an_edit_of_the_output_is_detected_at_the_next_checkpoint) {
             BOOST_TEST(why.find("output.txt was changed while the ring was running") != std::string::npos, why);
             BOOST_TEST(why.find("anel repair /") != std::string::npos, why);
             BOOST_TEST(folder.numbers("checkpoint").empty());
-            const RepairOptions mend{
-                .folder = folder.path(), .mode = RepairMode::rewrite, .dry_run = false, .boot = {}};
+            const RepairOptions mend{.folder = folder.path(), .mode = RepairMode::rewrite, .boot = {}};
             BOOST_TEST(repair(mend)->ranges(FindingKind::differs).size() == 1U);
             BOOST_TEST(folder.output() == whole + text_of(5));
             must_checkpoint(*must_open(options_for(folder)), 5);
@@ -205,7 +204,7 @@ BOOST_AUTO_TEST_CASE(an_edit_of_the_output_is_detected_at_the_next_checkpoint) {
 
 // Regression: a new checksum covers the edit, so that every later start accepts it.
 BOOST_AUTO_TEST_CASE(an_edit_just_before_one_checkpoint_is_detected_at_the_next) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     const auto segment = must_grant(*ledger, 0).segment;
     must_append(*ledger, segment, make_round(1));
@@ -221,7 +220,7 @@ BOOST_AUTO_TEST_CASE(an_edit_just_before_one_checkpoint_is_detected_at_the_next)
 BOOST_AUTO_TEST_CASE(a_running_node_detects_that_its_checkpoint_folder_was_moved) {
     for (const bool replaced : {false, true}) {
         BOOST_TEST_CONTEXT("replaced by another folder: " << replaced) {
-            const Folder folder;
+            const TestFolder folder;
             make_ledger(folder);
             auto options = options_for(folder);
             std::optional<Error> error;

@@ -97,7 +97,7 @@ private:
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(a_data_folder_that_is_missing_or_not_a_folder_is_refused) {
-    const Folder folder;
+    const TestFolder folder;
     auto options = options_for(folder);
     options.folder = folder.path() / "none";
     has(refusal(options, ErrorCode::folder_unusable), "is missing: create it");
@@ -111,7 +111,7 @@ BOOST_AUTO_TEST_CASE(the_error_for_an_unwritable_folder_names_both_users_and_the
         tell_skipped("only root can become another user");
         return;
     }
-    const Folder folder;
+    const TestFolder folder;
     const auto name = folder.path().string();
     const auto told = [&](uid_t owner, unsigned mode) {
         BOOST_TEST(::chown(name.c_str(), owner, 23456) == 0);
@@ -142,7 +142,7 @@ BOOST_AUTO_TEST_CASE(a_permission_error_shows_the_hosts_user_ids_in_a_remapped_c
         tell_skipped("only root can become another user");
         return;
     }
-    const Folder folder;
+    const TestFolder folder;
     const auto text = text_from_process([&]() -> std::string {
         if (::setegid(23456) != 0 || ::seteuid(12345) != 0 || ::prctl(PR_SET_DUMPABLE, 1) != 0 ||
             ::unshare(CLONE_NEWUSER) != 0) {
@@ -164,7 +164,7 @@ BOOST_AUTO_TEST_CASE(a_permission_error_shows_the_hosts_user_ids_in_a_remapped_c
 }
 
 BOOST_AUTO_TEST_CASE(the_error_mentions_selinux_if_owner_and_mode_would_allow_writing) {
-    const Folder folder;
+    const TestFolder folder;
     const Intercept selinux{
         [](const FileCall& call, const SystemCall& make) { return creates_file(call) ? fail_with(EACCES) : make(); }};
     has(refusal(options_for(folder), ErrorCode::folder_unusable), "with SELinux, give the volume the suffix :z");
@@ -175,7 +175,7 @@ BOOST_AUTO_TEST_CASE(the_error_for_ledger_files_that_belong_to_another_user_name
         tell_skipped("only root can become another user");
         return;
     }
-    const Folder folder;
+    const TestFolder folder;
     static_cast<void>(must_open(options_for(folder)));
     std::filesystem::permissions(folder.path(), std::filesystem::perms{0777});
     BOOST_TEST(run_in_child([&] {
@@ -189,7 +189,7 @@ BOOST_AUTO_TEST_CASE(the_error_for_ledger_files_that_belong_to_another_user_name
 }
 
 BOOST_AUTO_TEST_CASE(a_read_only_data_folder_is_refused) {
-    const Folder folder;
+    const TestFolder folder;
     const Mount mount{folder.path(), "size=1m", MS_RDONLY};
     if (mount.mounted()) {
         has(refusal(options_for(folder), ErrorCode::folder_unusable), "is mounted read-only: mount it writable");
@@ -199,7 +199,7 @@ BOOST_AUTO_TEST_CASE(a_read_only_data_folder_is_refused) {
 // A compose file that names output.txt among its volumes, or a volume on a part of .anel.
 BOOST_AUTO_TEST_CASE(a_data_folder_that_contains_a_mount_point_is_refused) {
     for (const std::string part : {"output.txt", ".anel", ".anel/journal", ".anel/checkpoint", ".anel/nodes"}) {
-        const Folder folder;
+        const TestFolder folder;
         static_cast<void>(must_open(options_for(folder)));
         const auto at = folder.path() / part;
         if (!std::filesystem::exists(at)) {
@@ -214,7 +214,7 @@ BOOST_AUTO_TEST_CASE(a_data_folder_that_contains_a_mount_point_is_refused) {
                         at.string(), folder.path().string()));
     }
     // The folder itself is one, as with every volume.
-    const Folder folder;
+    const TestFolder folder;
     const Mount mount{folder.path(), folder.path()};
     static_cast<void>(must_open(options_for(folder)));
 }
@@ -222,7 +222,7 @@ BOOST_AUTO_TEST_CASE(a_data_folder_that_contains_a_mount_point_is_refused) {
 BOOST_AUTO_TEST_CASE(a_data_folder_that_contains_links_or_special_files_is_refused) {
     for (const std::string part : {"output.txt", "output.000001.txt", ".anel", ".anel/ledger", ".anel/journal/1",
                                    ".anel/nodes/3", ".anel/clients/eve.key"}) {
-        const Folder folder;
+        const TestFolder folder;
         static_cast<void>(must_grant(*must_open(options_for(folder)), 0));
         const auto at = folder.path() / part;
         const auto elsewhere = folder.path() / "elsewhere";
@@ -238,7 +238,7 @@ BOOST_AUTO_TEST_CASE(a_data_folder_that_contains_links_or_special_files_is_refus
 }
 
 BOOST_AUTO_TEST_CASE(a_data_folder_on_a_full_disk_is_refused) {
-    const Folder folder;
+    const TestFolder folder;
     const Mount mount{folder.path(), "size=64k"};
     if (mount.mounted()) {
         write(folder.path() / "hog", std::string(64 * 1024, 'x'));
@@ -247,7 +247,7 @@ BOOST_AUTO_TEST_CASE(a_data_folder_on_a_full_disk_is_refused) {
 }
 
 BOOST_AUTO_TEST_CASE(exhausted_inodes_and_quotas_are_not_reported_as_a_full_disk) {
-    const Folder folder;
+    const TestFolder folder;
     const Mount mount{folder.path(), "size=4m,nr_inodes=40"};
     if (mount.mounted()) {
         auto ledger = must_open(options_for(folder));
@@ -262,16 +262,16 @@ BOOST_AUTO_TEST_CASE(exhausted_inodes_and_quotas_are_not_reported_as_a_full_disk
         }
         has(refusal(options_for(folder), ErrorCode::folder_unusable), "is on a disk without free inodes");
     }
-    const Folder other;
+    const TestFolder other;
     const Intercept at_quota{failing(FileCall::reserve, EDQUOT)};
     auto ledger = must_open(options_for(other));
     has(ledger->grant({0}).error().message(), std::strerror(EDQUOT));
 }
 
 BOOST_AUTO_TEST_CASE(a_newly_formatted_file_system_counts_as_an_empty_backup_target) {
-    const Folder folder;
+    const TestFolder folder;
     static_cast<void>(must_open(options_for(folder)));
-    const Folder target;
+    const TestFolder target;
     std::filesystem::create_directory(target.path() / "lost+found");
     const auto copied = backup(folder.path(), target.path());
     BOOST_TEST(copied.has_value(), (copied ? "" : copied.error().message()));
@@ -281,28 +281,28 @@ BOOST_AUTO_TEST_CASE(a_newly_formatted_file_system_counts_as_an_empty_backup_tar
 }
 
 BOOST_AUTO_TEST_CASE(a_backup_fails_if_it_cannot_open_the_checksums) {
-    const Folder folder;
+    const TestFolder folder;
     static_cast<void>(must_grant(*must_open(options_for(folder)), 0));
     std::filesystem::create_symlink("index", folder.path() / ".anel/index");  // not even root can open a loop
-    const Folder target;
+    const TestFolder target;
     const auto copied = backup(folder.path(), target.path());
     BOOST_REQUIRE(!copied);
-    has(copied.error().message(), "cannot open index");
+    has(copied.error().message(), "cannot open " + (folder.path() / ".anel/index").string());
 }
 
 BOOST_AUTO_TEST_CASE(a_backup_fails_if_it_cannot_make_its_new_folder_durable) {
-    const Folder folder;
+    const TestFolder folder;
     static_cast<void>(must_open(options_for(folder)));
-    const Folder parent;
+    const TestFolder parent;
     BOOST_TEST(backup(folder.path(), parent.path() / "first/").has_value());
-    const ArmedFailPoints armed{"sync the name of the copy=error:EIO"};
+    const ArmedFailPoints armed{"sync ..=error:EIO"};
     const auto copied = backup(folder.path(), parent.path() / "second");
     BOOST_REQUIRE(!copied);
     BOOST_TEST((copied.error().code == ErrorCode::sync_failed));
 }
 
 BOOST_AUTO_TEST_CASE(a_disk_that_fills_up_never_leaves_a_round_half_decided) {
-    const Folder folder;
+    const TestFolder folder;
     const Mount mount{folder.path(), "size=4m"};
     if (!mount.mounted()) {
         return;
@@ -330,7 +330,7 @@ BOOST_AUTO_TEST_CASE(a_disk_that_fills_up_never_leaves_a_round_half_decided) {
 }
 
 BOOST_AUTO_TEST_CASE(a_data_folder_on_a_network_file_system_is_refused) {
-    const Folder folder;
+    const TestFolder folder;
     auto options = options_for(folder);
     for (const auto& [magic, name] : {std::pair{0x6969L, "nfs"},
                                       {0x65735546L, "fuse"},
@@ -347,14 +347,14 @@ BOOST_AUTO_TEST_CASE(a_data_folder_on_a_network_file_system_is_refused) {
 }
 
 BOOST_AUTO_TEST_CASE(a_missing_file_system_feature_is_reported) {
-    const Folder folder;
+    const TestFolder folder;
     const Intercept without_fallocate{failing(FileCall::reserve, EOPNOTSUPP)};
     has(refusal(options_for(folder), ErrorCode::folder_unusable), "FALLOC_FL_KEEP_SIZE");
 }
 
 // Regression: nodes write different formats to the same ledger.
 BOOST_AUTO_TEST_CASE(a_ledger_keeps_its_original_format_and_rotation_settings) {
-    const Folder folder;
+    const TestFolder folder;
     auto options = options_for(folder);
     options.format = OutputFormat::jsonl;
     options.settings.retention.days = 7;
@@ -367,7 +367,7 @@ BOOST_AUTO_TEST_CASE(a_ledger_keeps_its_original_format_and_rotation_settings) {
 BOOST_AUTO_TEST_CASE(a_higher_version_in_one_file_is_unsupported_and_a_lower_one_is_damage) {
     const auto check = [](const char* name, int header, char version, ErrorCode code) {
         BOOST_TEST_INFO_SCOPE(name);
-        const Folder folder;
+        const TestFolder folder;
         {
             auto ledger = must_open(options_for(folder));
             must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
@@ -385,7 +385,7 @@ BOOST_AUTO_TEST_CASE(a_higher_version_in_one_file_is_unsupported_and_a_lower_one
 
 BOOST_AUTO_TEST_CASE(a_nonempty_output_is_adopted_only_on_request) {
     for (const std::string_view there : {"old lines\n", "no line feed"}) {
-        const Folder folder;
+        const TestFolder folder;
         write(folder.path() / "output.txt", there);
         auto options = options_for(folder);
         has(refusal(options, ErrorCode::folder_unusable), "anel repair --adopt");
@@ -403,14 +403,14 @@ BOOST_AUTO_TEST_CASE(a_nonempty_output_is_adopted_only_on_request) {
 
 // Here, the output is edited, truncated or replaced.
 BOOST_AUTO_TEST_CASE(external_changes_to_the_output_are_detected_at_startup) {
-    const auto prepare = [](const Folder& folder) {
+    const auto prepare = [](const TestFolder& folder) {
         auto ledger = must_open(options_for(folder));
         const auto grant = must_grant(*ledger, 0);
         must_append(*ledger, grant.segment, make_round(1));
         must_checkpoint(*ledger, 1);
     };
     const auto check = [&](const std::function<void(const std::filesystem::path&)>& hands, std::string_view part) {
-        const Folder folder;
+        const TestFolder folder;
         prepare(folder);
         hands(folder.path() / "output.txt");
         const auto text = refusal(options_for(folder), ErrorCode::modified_externally);
@@ -434,7 +434,7 @@ BOOST_AUTO_TEST_CASE(external_changes_to_the_output_are_detected_at_startup) {
 }
 
 BOOST_AUTO_TEST_CASE(a_missing_journal_is_not_mistaken_for_an_empty_one) {
-    const Folder folder;
+    const TestFolder folder;
     {
         auto ledger = must_open(options_for(folder));
         const auto grant = must_grant(*ledger, 0);
@@ -447,7 +447,7 @@ BOOST_AUTO_TEST_CASE(a_missing_journal_is_not_mistaken_for_an_empty_one) {
 
 BOOST_AUTO_TEST_CASE(two_processes_that_create_a_ledger_concurrently_end_up_sharing_one) {
     for (int turn = 0; turn < 20; ++turn) {
-        const Folder folder;
+        const TestFolder folder;
         std::array<std::unique_ptr<FileLedger>, 3> ledgers;
         std::vector<std::thread> creators;
         for (std::uint64_t self = 0; self < 3; ++self) {
@@ -470,7 +470,7 @@ BOOST_AUTO_TEST_CASE(two_processes_that_create_a_ledger_concurrently_end_up_shar
 BOOST_AUTO_TEST_CASE(a_crash_at_any_point_while_creating_a_ledger_leaves_a_usable_folder) {
     // Without any name of ours, and with each that may already stand there.
     for (int made = 0; made < 4; ++made) {
-        const Folder folder;
+        const TestFolder folder;
         const auto names = {".anel", ".anel/journal", ".anel/checkpoint"};
         for (auto name = names.begin(); name != names.begin() + std::min(made, 3); ++name) {
             std::filesystem::create_directory(folder.path() / *name);

@@ -27,7 +27,7 @@ struct OneRound {
         BOOST_TEST(!verify_ledger(folder.path())->difference);
     }
 
-    const Folder folder;
+    const TestFolder folder;
     std::unique_ptr<FileLedger> ledger = must_open(options_for(folder));
     SegmentNumber segment = must_grant(*ledger, 0).segment;
 };

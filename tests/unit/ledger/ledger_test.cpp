@@ -7,7 +7,8 @@
 #include <fstream>
 #include <thread>
 
-#include "common/files/env.hpp"
+#include "common/files/io/env.hpp"
+#include "common/files/io/system_calls.hpp"
 #include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 #include "tests/unit/wait_until.hpp"
@@ -18,7 +19,7 @@ using namespace anel::test;
 BOOST_AUTO_TEST_SUITE(file_ledger)
 
 BOOST_AUTO_TEST_CASE(a_new_ledger_is_empty) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     auto history = ledger->read({0});
     BOOST_REQUIRE(history.has_value());
@@ -29,7 +30,7 @@ BOOST_AUTO_TEST_CASE(a_new_ledger_is_empty) {
 }
 
 BOOST_AUTO_TEST_CASE(appended_rounds_can_be_read_back) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
     BOOST_TEST(grant.epoch.value == 1U);
@@ -54,7 +55,7 @@ BOOST_AUTO_TEST_CASE(appended_rounds_can_be_read_back) {
 }
 
 BOOST_AUTO_TEST_CASE(another_node_can_read_the_ledger_and_continue_it) {
-    const Folder folder;
+    const TestFolder folder;
     auto first = must_open(options_for(folder));
     auto second = must_open(options_for(folder));
     BOOST_TEST(first->id().value == second->id().value);
@@ -67,7 +68,7 @@ BOOST_AUTO_TEST_CASE(another_node_can_read_the_ledger_and_continue_it) {
 }
 
 BOOST_AUTO_TEST_CASE(a_round_with_only_session_changes_leaves_the_output_unchanged) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
     RoundRecord hello{.round = {1}, .first = {1}, .count = 0, .wall_us = 5, .text = "", .changes = {}};
@@ -85,7 +86,7 @@ BOOST_AUTO_TEST_CASE(a_round_with_only_session_changes_leaves_the_output_unchang
 
 // Promise S1: one writer.
 BOOST_AUTO_TEST_CASE(a_sealed_segment_fences_its_holder) {
-    const Folder folder;
+    const TestFolder folder;
     auto stale = must_open(options_for(folder));
     auto candidate = must_open(options_for(folder));
     const auto old = must_grant(*stale, 0);
@@ -105,7 +106,7 @@ BOOST_AUTO_TEST_CASE(a_sealed_segment_fences_its_holder) {
 
 // Promise S1: one writer.
 BOOST_AUTO_TEST_CASE(the_second_node_to_decide_a_slot_is_fenced) {
-    const Folder folder;
+    const TestFolder folder;
     auto first = must_open(options_for(folder));
     auto second = must_open(options_for(folder));
     const auto grant = must_grant(*first, 0);
@@ -118,7 +119,7 @@ BOOST_AUTO_TEST_CASE(the_second_node_to_decide_a_slot_is_fenced) {
 
 // Regression: a candidate that was paused seals a healthy epoch.
 BOOST_AUTO_TEST_CASE(a_stale_candidate_learns_of_the_newer_epoch_and_does_not_seal_it) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     auto other = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 4);
@@ -130,7 +131,7 @@ BOOST_AUTO_TEST_CASE(a_stale_candidate_learns_of_the_newer_epoch_and_does_not_se
 // Three traps: the offset of a round is computed from the length of the file; text that is written again is appended,
 // as O_APPEND does whatever the offset; a reader sees zeros where space is reserved but nothing is written.
 BOOST_AUTO_TEST_CASE(a_candidate_writes_the_text_that_the_previous_holder_left_unwritten) {
-    const Folder folder;
+    const TestFolder folder;
     auto holder = must_open(options_for(folder));
     auto candidate = must_open(options_for(folder));
     const auto grant = must_grant(*holder, 0);
@@ -146,7 +147,7 @@ BOOST_AUTO_TEST_CASE(a_candidate_writes_the_text_that_the_previous_holder_left_u
 
 // Regression: an epoch lasts for months, and its only segment can never be trimmed.
 BOOST_AUTO_TEST_CASE(starting_a_new_segment_does_not_change_the_epoch) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     auto other = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
@@ -166,7 +167,7 @@ BOOST_AUTO_TEST_CASE(starting_a_new_segment_does_not_change_the_epoch) {
 }
 
 BOOST_AUTO_TEST_CASE(a_node_with_an_outdated_last_round_cannot_start_a_new_segment) {
-    const Folder folder;
+    const TestFolder folder;
     auto slow = must_open(options_for(folder));
     auto other = must_open(options_for(folder));
     const auto grant = must_grant(*slow, 0);
@@ -179,7 +180,7 @@ BOOST_AUTO_TEST_CASE(a_node_with_an_outdated_last_round_cannot_start_a_new_segme
 }
 
 BOOST_AUTO_TEST_CASE(a_decided_round_is_not_reported_as_rejected_if_the_output_has_no_space) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
     BOOST_REQUIRE(ledger->write_record(grant.segment, make_round(1)).has_value());
@@ -189,7 +190,7 @@ BOOST_AUTO_TEST_CASE(a_decided_round_is_not_reported_as_rejected_if_the_output_h
 }
 
 BOOST_AUTO_TEST_CASE(a_sync_reports_that_rounds_are_durable) {
-    const Folder folder;
+    const TestFolder folder;
     auto options = options_for(folder);
     std::atomic<std::uint64_t> heard{0};
     options.durable = [&](const tl::expected<Round, Error>& round) { heard = round->value; };
@@ -206,13 +207,13 @@ BOOST_AUTO_TEST_CASE(a_sync_covers_every_record_however_much_the_segment_has_gro
     std::atomic<int> right{0};
     const Intercept disk{[&](const FileCall& call, const SystemCall& make) -> std::int64_t {
         if (!syncs_records(call)) return make();
-        const auto size = static_cast<off_t>(status_of(call.fd, "the segment")->bytes);
+        const auto size = static_cast<off_t>(status_at(call.fd, "")->bytes);
         const auto end = call.offset + call.bytes;
         // Address space may be limited, so the map is not much larger than the file.
         if (call.offset == Segment::records_begin && end >= size && end <= 2 * size) ++right;
         return 0;
     }};
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     const auto segment = must_grant(*ledger, 0).segment;
     for (std::uint64_t round = 1; round <= 5; ++round) {
@@ -238,7 +239,7 @@ BOOST_AUTO_TEST_CASE(a_small_round_is_synced_on_the_calling_thread_if_the_disk_i
             return 0;
         }
     };
-    const Folder folder;
+    const TestFolder folder;
     Disk disk;
     std::atomic<std::uint64_t> heard{0};
     auto options = options_for(folder);
@@ -281,7 +282,7 @@ BOOST_AUTO_TEST_CASE(a_small_round_is_synced_on_the_calling_thread_if_the_disk_i
 
 // Promise S6: honest failure.
 BOOST_AUTO_TEST_CASE(a_failed_sync_is_reported_once_and_never_retried) {
-    const Folder folder;
+    const TestFolder folder;
     auto options = options_for(folder);
     std::atomic<int> errors{0};
     std::atomic<int> rounds{0};
@@ -305,7 +306,7 @@ BOOST_AUTO_TEST_CASE(a_failed_sync_is_reported_once_and_never_retried) {
 
 // Promise S6: honest failure.
 BOOST_AUTO_TEST_CASE(a_full_disk_rejects_the_round_and_decides_nothing) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
     must_append(*ledger, grant.segment, make_round(1));
@@ -321,7 +322,7 @@ BOOST_AUTO_TEST_CASE(a_full_disk_rejects_the_round_and_decides_nothing) {
 
 // Regression: on a full disk, the node fell back to reserving zero bytes, got EINVAL, and exited.
 BOOST_AUTO_TEST_CASE(a_round_without_text_needs_no_space_in_the_output) {
-    const Folder folder;
+    const TestFolder folder;
     auto first = must_open(options_for(folder));
     must_append(*first, must_grant(*first, 0).segment, make_round(1));
     auto second = must_open(options_for(folder));
@@ -335,7 +336,7 @@ BOOST_AUTO_TEST_CASE(a_round_without_text_needs_no_space_in_the_output) {
 }
 
 BOOST_AUTO_TEST_CASE(a_grant_on_a_full_disk_does_not_seal_the_segment) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
     const ArmedFailPoints armed{"segment.reserve=error:ENOSPC"};
@@ -346,7 +347,7 @@ BOOST_AUTO_TEST_CASE(a_grant_on_a_full_disk_does_not_seal_the_segment) {
 
 // Regression: a short write leaves a record incomplete.
 BOOST_AUTO_TEST_CASE(short_writes_are_completed) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     const ArmedFailPoints armed{"record.write=short,output.first_half=short,output.middle=short,segment.write=short"};
     const auto grant = must_grant(*ledger, 0);
@@ -359,7 +360,7 @@ BOOST_AUTO_TEST_CASE(short_writes_are_completed) {
 // Here, a decided record cannot be read back.
 BOOST_AUTO_TEST_CASE(a_damaged_record_stops_the_ring) {
     for (const int where : {8192 + 4, 8192 + 40, 8192 + 100, 8192 + 200}) {
-        const Folder folder;
+        const TestFolder folder;
         auto ledger = must_open(options_for(folder));
         const auto grant = must_grant(*ledger, 0);
         must_append(*ledger, grant.segment, make_round(1));
@@ -382,14 +383,14 @@ BOOST_AUTO_TEST_CASE(a_damaged_record_stops_the_ring) {
 
 BOOST_AUTO_TEST_CASE(deleted_or_truncated_files_are_detected_before_the_next_round_is_decided) {
     for (const char* name : {"output.txt", ".anel/journal/1"}) {
-        const Folder folder;
+        const TestFolder folder;
         auto ledger = must_open(options_for(folder));
         const auto grant = must_grant(*ledger, 0);
         must_append(*ledger, grant.segment, make_round(1));
         std::filesystem::remove(folder.path() / name);
         BOOST_TEST((ledger->write_record(grant.segment, make_round(2)).error().code == ErrorCode::modified_externally));
     }
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
     must_append(*ledger, grant.segment, make_round(1));
@@ -399,7 +400,7 @@ BOOST_AUTO_TEST_CASE(deleted_or_truncated_files_are_detected_before_the_next_rou
 
 // Regression: numbering starts over after a restart.
 BOOST_AUTO_TEST_CASE(a_ledger_continues_after_all_nodes_have_restarted) {
-    const Folder folder;
+    const TestFolder folder;
     std::uint64_t id = 0;
     for (std::uint64_t life = 0; life < 5; ++life) {
         auto ledger = must_open(options_for(folder));

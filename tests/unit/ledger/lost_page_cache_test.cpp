@@ -37,7 +37,7 @@ struct ThreeRounds {
         BOOST_TEST(verify_ledger(folder.path())->difference.value_or("") == "");
     }
 
-    const Folder folder;
+    const TestFolder folder;
     const std::filesystem::path segment = folder.path() / ".anel/journal/1";
     const std::filesystem::path output = folder.path() / "output.txt";
     const std::string text = text_of(1) + text_of(2) + text_of(3);
@@ -71,7 +71,7 @@ BOOST_DATA_TEST_CASE_F(ThreeRounds, all_records_are_found_even_if_the_segments_c
     const auto report = verify_ledger(folder.path());
     BOOST_TEST(report->last_round.value == 3U);
     BOOST_TEST((!report->difference || report->awaits_recovery));
-    const Folder copy;
+    const TestFolder copy;
     BOOST_TEST(backup(folder.path(), copy.path())->is_intact());
     BOOST_TEST(copy.output() == text);
     continue_with(4);

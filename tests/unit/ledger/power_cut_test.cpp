@@ -148,7 +148,7 @@ public:
         : fixture_{disk_, ExpectedLedger{adopted.empty() || adopted.ends_with('\n') ? adopted : adopted + "\n"}, 'A'} {
         const char* given = std::getenv("ANEL_POWER_CUT_SAMPLES");
         samples_ = given == nullptr ? 1 : std::stoul(given);
-        const Folder first;
+        const TestFolder first;
         if (!adopted.empty()) std::ofstream{first.path() / "output.txt", std::ios::binary} << adopted;
         disk_.put(first.path());
     }

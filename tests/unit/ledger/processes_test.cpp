@@ -57,7 +57,7 @@ constexpr std::uint64_t enough_rounds = 101;
 
 /// A node that takes the ledger whenever it can and writes until somebody else takes it. It ends when
 /// shared[0] is set, and sets shared[1] when the ledger has enough rounds.
-int struggle(const Folder& folder, std::uint64_t self, const Shared& shared) {
+int struggle(const TestFolder& folder, std::uint64_t self, const Shared& shared) {
     auto ledger = FileLedger::open(options_for(folder));
     if (!ledger) {
         return give_up(1, ledger.error());
@@ -118,7 +118,7 @@ int struggle(const Folder& folder, std::uint64_t self, const Shared& shared) {
 // Promise S1: one writer.
 BOOST_AUTO_TEST_CASE(exactly_one_of_several_simultaneous_candidates_wins) {
     for (int turn = 0; turn < 30; ++turn) {
-        const Folder folder;
+        const TestFolder folder;
         const Shared shared;
         std::vector<int> candidates;
         for (std::uint64_t self = 0; self < 3; ++self) {
@@ -151,7 +151,7 @@ BOOST_AUTO_TEST_CASE(exactly_one_of_several_simultaneous_candidates_wins) {
 // Promise S1: one writer.
 BOOST_AUTO_TEST_CASE(every_slot_of_a_shared_segment_is_decided_once) {
     constexpr std::uint64_t slots = 200'000;
-    const Folder folder;
+    const TestFolder folder;
     {
         auto ledger = must_open(options_for(folder));
         static_cast<void>(must_grant(*ledger, 0));
@@ -180,7 +180,7 @@ BOOST_AUTO_TEST_CASE(every_slot_of_a_shared_segment_is_decided_once) {
 BOOST_AUTO_TEST_CASE(the_ledger_stays_consistent_when_processes_are_killed_and_paused_at_random) {
     ANEL_LOG_SEED();
     std::mt19937_64 random{testing::seed()};
-    const Folder folder;
+    const TestFolder folder;
     const Shared shared;
     std::array<int, 3> nodes{};
     for (std::uint64_t self = 0; self < nodes.size(); ++self) {

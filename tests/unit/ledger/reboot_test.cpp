@@ -14,24 +14,26 @@ BOOST_AUTO_TEST_SUITE(reboots)
 
 namespace {
 
-LedgerOptions on(const Folder& folder, char boot_name) {
+LedgerOptions on(const TestFolder& folder, char boot_name) {
     auto options = options_for(folder);
     options.boot = boot(boot_name);
     return options;
 }
 
 /// What a power cut may leave: the words of a segment as they were synced some time before.
-void set_words(const Folder& folder, std::uint64_t segment, std::uint64_t decided, std::uint64_t durable) {
+void set_words(const TestFolder& folder, std::uint64_t segment, std::uint64_t decided, std::uint64_t durable) {
     std::fstream file{folder.path() / ".anel/journal" / std::to_string(segment)};
     file.write(reinterpret_cast<const char*>(&decided), 8);
     file.write(reinterpret_cast<const char*>(&durable), 8);
 }
 
 /// Where the last record of the first segment begins. The file is longer than its records.
-std::uint64_t last_record(const Folder& folder) { return content_of(folder.path() / ".anel/journal/1").rfind("ANLR"); }
+std::uint64_t last_record(const TestFolder& folder) {
+    return content_of(folder.path() / ".anel/journal/1").rfind("ANLR");
+}
 
 /// Rounds 1 to 3, before the restart of the machine.
-void decide_three(const Folder& folder) {
+void decide_three(const TestFolder& folder) {
     auto ledger = must_open(on(folder, 'A'));
     const auto grant = must_grant(*ledger, 0);
     for (std::uint64_t round = 1; round <= 3; ++round) {
@@ -42,7 +44,7 @@ void decide_three(const Folder& folder) {
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(recovery_after_a_reboot_trusts_the_records_rather_than_the_decided_counter) {
-    const Folder folder;
+    const TestFolder folder;
     decide_three(folder);
     set_words(folder, 1, 1, 1);
     auto ledger = must_open(on(folder, 'B'));
@@ -59,7 +61,7 @@ BOOST_AUTO_TEST_CASE(a_read_error_is_never_mistaken_for_the_end_of_the_records) 
     int failures = 0;
     for (int read = 1; read < 100; ++read) {
         BOOST_TEST_CONTEXT("read " << read << " of a record fails") {
-            const Folder folder;
+            const TestFolder folder;
             decide_three(folder);
             set_words(folder, 1, 1, 0);
             auto granted = [&]() -> Result<Grant> {
@@ -83,7 +85,7 @@ BOOST_AUTO_TEST_CASE(a_read_error_is_never_mistaken_for_the_end_of_the_records) 
 }
 
 BOOST_AUTO_TEST_CASE(nothing_is_decided_in_a_segment_from_an_earlier_boot) {
-    const Folder folder;
+    const TestFolder folder;
     {
         auto ledger = must_open(on(folder, 'A'));
         const auto grant = must_grant(*ledger, 0);
@@ -95,7 +97,7 @@ BOOST_AUTO_TEST_CASE(nothing_is_decided_in_a_segment_from_an_earlier_boot) {
 }
 
 BOOST_AUTO_TEST_CASE(recovery_reports_damage_if_a_durable_round_is_missing) {
-    const Folder folder;
+    const TestFolder folder;
     {
         auto ledger = must_open(on(folder, 'A'));
         const auto grant = must_grant(*ledger, 0);
@@ -112,7 +114,7 @@ BOOST_AUTO_TEST_CASE(recovery_reports_damage_if_a_durable_round_is_missing) {
 // Regression: a candidate computes the end of the output, freezes, and uses that offset after others have written more.
 // Promise S5: bytes never change.
 BOOST_AUTO_TEST_CASE(after_a_reboot_unacked_trailing_text_is_overwritten_with_spaces) {
-    const Folder folder;
+    const TestFolder folder;
     {
         auto ledger = must_open(on(folder, 'A'));
         const auto grant = must_grant(*ledger, 0);
@@ -142,7 +144,7 @@ BOOST_AUTO_TEST_CASE(after_a_reboot_unacked_trailing_text_is_overwritten_with_sp
 }
 
 BOOST_AUTO_TEST_CASE(recovery_rewrites_all_output_since_the_last_checkpoint) {
-    const Folder folder;
+    const TestFolder folder;
     {
         auto ledger = must_open(on(folder, 'A'));
         auto grant = must_grant(*ledger, 0);
@@ -170,7 +172,7 @@ BOOST_AUTO_TEST_CASE(recovery_rewrites_all_output_since_the_last_checkpoint) {
 
 // Promise S5: bytes never change.
 BOOST_AUTO_TEST_CASE(the_next_candidate_blanks_out_unacked_text_if_the_previous_one_died) {
-    const Folder folder;
+    const TestFolder folder;
     {
         auto ledger = must_open(on(folder, 'A'));
         const auto grant = must_grant(*ledger, 0);
@@ -194,7 +196,7 @@ BOOST_AUTO_TEST_CASE(the_next_candidate_blanks_out_unacked_text_if_the_previous_
 // Regression: a fenced holder's valid record is counted although it comes after the segment's final count.
 // Promise S1: one writer.
 BOOST_AUTO_TEST_CASE(recovery_ignores_a_record_that_a_fenced_holder_wrote_too_late) {
-    const Folder folder;
+    const TestFolder folder;
     {
         auto stale = must_open(on(folder, 'A'));
         const auto old = must_grant(*stale, 0);
@@ -216,7 +218,7 @@ BOOST_AUTO_TEST_CASE(recovery_ignores_a_record_that_a_fenced_holder_wrote_too_la
 
 // Regression: one descriptor consumes a sync error, and another one then reports the data as durable.
 BOOST_AUTO_TEST_CASE(a_node_rewrites_inherited_records_before_it_syncs_them) {
-    const Folder folder;
+    const TestFolder folder;
     std::uint64_t segment = 0;
     {
         auto ledger = must_open(on(folder, 'A'));

@@ -15,7 +15,7 @@ BOOST_AUTO_TEST_SUITE(node_register)
 namespace {
 
 struct Registered {
-    explicit Registered(const Folder& folder, std::optional<NodeId> wanted = std::nullopt) {
+    explicit Registered(const TestFolder& folder, std::optional<NodeId> wanted = std::nullopt) {
         std::filesystem::create_directory(folder.path() / ".anel");
         auto opened = RegisterFiles::open(folder.path());
         BOOST_REQUIRE_MESSAGE(opened, error_text(opened));
@@ -41,7 +41,7 @@ struct Registered {
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(a_node_takes_the_lowest_id_that_no_live_node_has) {
-    const Folder folder;
+    const TestFolder folder;
     std::optional<Registered> zero{folder};
     const Registered one{folder};
     const Registered two{folder};
@@ -54,7 +54,7 @@ BOOST_AUTO_TEST_CASE(a_node_takes_the_lowest_id_that_no_live_node_has) {
 }
 
 BOOST_AUTO_TEST_CASE(an_entry_with_an_extra_line_from_a_newer_release_is_still_read) {
-    const Folder folder;
+    const TestFolder folder;
     Registered later{folder};
     Registered looking{folder};
     later.register_node();
@@ -67,7 +67,7 @@ BOOST_AUTO_TEST_CASE(an_entry_with_an_extra_line_from_a_newer_release_is_still_r
 }
 
 BOOST_AUTO_TEST_CASE(a_deregistered_node_does_not_reappear_in_the_register) {
-    const Folder folder;
+    const TestFolder folder;
     Registered seven{folder, NodeId{7}};
     Registered eight{folder, NodeId{8}};
     seven.register_node();
@@ -79,7 +79,7 @@ BOOST_AUTO_TEST_CASE(a_deregistered_node_does_not_reappear_in_the_register) {
 
 // Regression: two nodes take the same id.
 BOOST_AUTO_TEST_CASE(a_node_cannot_register_with_the_id_of_a_live_node) {
-    const Folder folder;
+    const TestFolder folder;
     const Registered one{folder, NodeId{1}};
     auto twin = RegisterFiles::open(folder.path());
     BOOST_REQUIRE(twin);
@@ -91,7 +91,7 @@ BOOST_AUTO_TEST_CASE(a_node_cannot_register_with_the_id_of_a_live_node) {
 
 // Regression: nodes wait for a dead node, or overlook a new one.
 BOOST_AUTO_TEST_CASE(nodes_see_each_other_from_registration_until_they_exit) {
-    const Folder folder;
+    const TestFolder folder;
     Registered zero{folder};
     std::optional<Registered> one{folder};
     zero.register_node();
@@ -111,7 +111,7 @@ BOOST_AUTO_TEST_CASE(nodes_see_each_other_from_registration_until_they_exit) {
 }
 
 BOOST_AUTO_TEST_CASE(live_nodes_recreate_a_deleted_register) {
-    const Folder folder;
+    const TestFolder folder;
     Registered zero{folder};
     Registered one{folder};
     zero.register_node();
@@ -126,7 +126,7 @@ BOOST_AUTO_TEST_CASE(live_nodes_recreate_a_deleted_register) {
 }
 
 BOOST_AUTO_TEST_CASE(an_overwritten_entry_is_restored) {
-    const Folder folder;
+    const TestFolder folder;
     Registered zero{folder};
     Registered one{folder};
     zero.register_node();
@@ -137,7 +137,7 @@ BOOST_AUTO_TEST_CASE(an_overwritten_entry_is_restored) {
 }
 
 BOOST_AUTO_TEST_CASE(a_restarted_node_is_discovered_even_if_its_register_file_was_deleted) {
-    const Folder folder;
+    const TestFolder folder;
     Registered zero{folder};
     std::optional<Registered> one{folder};
     zero.register_node();
@@ -151,7 +151,7 @@ BOOST_AUTO_TEST_CASE(a_restarted_node_is_discovered_even_if_its_register_file_wa
 }
 
 BOOST_AUTO_TEST_CASE(a_node_is_notified_when_another_registers_and_when_the_register_is_deleted) {
-    const Folder folder;
+    const TestFolder folder;
     Registered zero{folder};
     zero.register_node();
     (void)zero.nodes->take_changes();
@@ -170,7 +170,7 @@ BOOST_AUTO_TEST_CASE(a_node_is_notified_when_another_registers_and_when_the_regi
 }
 
 BOOST_AUTO_TEST_CASE(each_heartbeat_is_seen_by_the_other_nodes) {
-    const Folder folder;
+    const TestFolder folder;
     Registered zero{folder};
     const Registered one{folder};
     for (int beat = 0; beat < 5000; ++beat) {

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <boost/test/unit_test.hpp>
 
+#include "common/files/io/system_calls.hpp"
 #include "features/repair/verify/verify.hpp"
 #include "features/retention/free_in_steps.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
@@ -21,7 +22,7 @@ BOOST_AUTO_TEST_SUITE(rotated_files)
 
 namespace {
 
-std::vector<fs::path> rotated_in(const Folder& folder) {
+std::vector<fs::path> rotated_in(const TestFolder& folder) {
     std::vector<fs::path> finished;
     for (const auto& entry : fs::directory_iterator{folder.path()}) {
         if (entry.path().filename().string().starts_with("output.0")) finished.push_back(entry.path());
@@ -32,7 +33,7 @@ std::vector<fs::path> rotated_in(const Folder& folder) {
 /// Counts the writes to files that have a number and are not output.txt any more.
 class Guard {
 public:
-    explicit Guard(const Folder& folder) : folder_{folder} {}
+    explicit Guard(const TestFolder& folder) : folder_{folder} {}
     std::atomic<int> writes{0};
 
 private:
@@ -45,7 +46,7 @@ private:
         std::error_code ignored;
         return fs::equivalent(left, right, ignored);
     }
-    const Folder& folder_;
+    const TestFolder& folder_;
     Intercept intercept_{before_each([this](const FileCall& call) {
         if (call.kind == FileCall::write) count(call.fd);
     })};
@@ -54,7 +55,7 @@ private:
 /// A ring whose nodes write in turn, each in two files, with a checkpoint where the second one begins.
 class Ring {
 public:
-    explicit Ring(const Folder& folder) {
+    explicit Ring(const TestFolder& folder) {
         for (std::uint64_t node = 0; node < 3; ++node) {
             nodes_.push_back(must_open(options_for(folder)));
         }
@@ -82,7 +83,7 @@ private:
 };
 
 /// Rotated files of this folder that this process has open, also removed ones.
-std::size_t open_files(const Folder& folder) {
+std::size_t open_files(const TestFolder& folder) {
     std::size_t found = 0;
     for (const auto& entry : fs::directory_iterator{"/proc/self/fd"}) {
         std::error_code gone;
@@ -96,7 +97,7 @@ std::size_t open_files(const Folder& folder) {
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(rotated_files_are_not_written_again_by_checkpoints_and_new_epochs) {
-    const Folder folder;
+    const TestFolder folder;
     Guard guard{folder};
     Ring ring{folder};
     for (int turn = 0; turn < 7; ++turn) ring.turn(true);
@@ -106,14 +107,14 @@ BOOST_AUTO_TEST_CASE(rotated_files_are_not_written_again_by_checkpoints_and_new_
 }
 
 BOOST_AUTO_TEST_CASE(nodes_close_a_rotated_file_once_a_checkpoint_covers_it) {
-    const Folder folder;
+    const TestFolder folder;
     Ring ring{folder};
     for (int turn = 0; turn < 4; ++turn) ring.turn(true);
     testing::wait_until([&] { return open_files(folder) == 0; });
 }
 
 BOOST_AUTO_TEST_CASE(deleting_a_rotated_file_frees_its_space_even_if_checkpoints_fail) {
-    const Folder folder;
+    const TestFolder folder;
     Ring ring{folder};
     for (int turn = 0; turn < 4; ++turn) ring.turn(false);
     BOOST_TEST(open_files(folder) > 0U);
@@ -124,7 +125,7 @@ BOOST_AUTO_TEST_CASE(deleting_a_rotated_file_frees_its_space_even_if_checkpoints
 }
 
 BOOST_AUTO_TEST_CASE(an_idle_node_closes_a_deleted_file_without_rewriting_any_text) {
-    const Folder folder;
+    const TestFolder folder;
     const auto busy = must_open(options_for(folder));
     auto segment = must_grant(*busy, 0).segment;
     std::atomic<int> writes{0};  // to output.txt
@@ -151,16 +152,16 @@ BOOST_AUTO_TEST_CASE(an_idle_node_closes_a_deleted_file_without_rewriting_any_te
 }
 
 BOOST_AUTO_TEST_CASE(a_deleted_file_is_freed_gradually_once_no_process_has_it_open) {
-    const Folder folder;
+    const TestFolder folder;
     const auto path = folder.path() / "removed";
     for (const int closed_after : {3, 1'000'000}) {
-        Descriptor own{::open(path.c_str(), O_RDWR | O_CREAT, 0600)};
+        auto own = File::open(path, O_RDWR | O_CREAT, 0600).value();
         std::optional<Descriptor> other{::open(path.c_str(), O_RDONLY)};
         fs::resize_file(path, 3 * free_step_bytes);
         fs::remove(path);
         int pauses = 0;
         std::vector<std::uint64_t> steps_left;
-        const int fd = own.get();
+        const int fd = own.fd();
         const auto pause = [&] {
             if (!other) steps_left.push_back(status_at(fd, "")->bytes / free_step_bytes);
             if (++pauses == closed_after) other.reset();
@@ -181,12 +182,12 @@ BOOST_AUTO_TEST_CASE(deletion_does_not_wait_if_the_kernel_cannot_tell_whether_a_
     int pauses = 0;
     bool waits = true;
     const auto pause = [&] { return ++pauses > 0; };
-    BOOST_TEST(free_in_steps(Descriptor{::open("/dev/null", O_RDWR)}, pause, waits));
+    BOOST_TEST(free_in_steps(File::open_input("/dev/null", O_RDWR).value(), pause, waits));
     BOOST_TEST(pauses == 0);
 }
 
 BOOST_AUTO_TEST_CASE(rotated_files_waste_no_disk_space_and_keep_the_journal_small) {
-    const Folder folder;
+    const TestFolder folder;
     Ring ring{folder};
     ring.turn(false);
     const auto space_of = [&](const char* name) {
@@ -200,9 +201,9 @@ BOOST_AUTO_TEST_CASE(rotated_files_waste_no_disk_space_and_keep_the_journal_smal
 }
 
 BOOST_AUTO_TEST_CASE(a_manifest_that_is_repaired_and_extended_during_a_read_is_not_reported_as_damaged) {
-    const Folder folder;
+    const TestFolder folder;
     const auto ledger = must_open(options_for(folder));
-    const int anel = ledger->folders().anel.get();
+    const auto& anel = ledger->folders().anel;
     BOOST_REQUIRE(write_manifest_entry(anel, {.number = 2}));
     overwrite(folder.path() / ".anel/manifest.2", 0, "torn");
     bool is_repaired = false;

@@ -55,7 +55,7 @@ class NameReader {
 public:
     explicit NameReader(fs::path file) : file_{std::move(file)} {}
     void refresh() {
-        const auto identity = identity_of(Descriptor{::open(file_.c_str(), O_RDONLY | O_CLOEXEC)}.get(), "output.txt");
+        const auto identity = File::open(file_).and_then(&File::identity);
         BOOST_REQUIRE(identity.has_value());
         if (seen_.empty() || seen_.back() != identity->inode) {
             BOOST_TEST(std::count(seen_.begin(), seen_.end(), identity->inode) == 0, "the name went back");
@@ -71,7 +71,7 @@ private:
 
 /// Another node takes over, goes on in two more files, makes a checkpoint, and the operator removes the oldest file.
 struct RivalNode {
-    const Folder& folder;
+    const TestFolder& folder;
     NameReader& name;
     std::uint64_t round = 0;  ///< the last one
     void operator()() {
@@ -95,7 +95,7 @@ struct RivalNode {
 };
 
 /// A ledger of one round.
-void begin_in(const Folder& folder) {
+void begin_in(const TestFolder& folder) {
     auto ledger = must_open(options_for(folder));
     must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
 }
@@ -104,7 +104,7 @@ void begin_in(const Folder& folder) {
 /// ledger's checkpoint thread writes, too.
 class Watcher {
 public:
-    explicit Watcher(const Folder& folder) : newest_{folder.path() / "output.txt"} { watch(); }
+    explicit Watcher(const TestFolder& folder) : newest_{folder.path() / "output.txt"} { watch(); }
     void watch() {
         const std::lock_guard lock{mutex_};
         events_ = Descriptor{::inotify_init1(IN_NONBLOCK | IN_CLOEXEC)};
@@ -154,7 +154,7 @@ std::function<int()> prepare_process(const std::function<int()>& work) {
     };
 }
 
-std::vector<std::string> names_in(const Folder& folder) {
+std::vector<std::string> names_in(const TestFolder& folder) {
     std::vector<std::string> names;
     for (const auto& entry : fs::directory_iterator{folder.path()}) {
         names.push_back(entry.path().filename());
@@ -165,7 +165,7 @@ std::vector<std::string> names_in(const Folder& folder) {
 
 /// A node sleeps in front of call `calls` of what `work` does. @return whether there were so many calls.
 bool sleeps(int calls, const std::function<Result<void>(FileLedger&, SegmentNumber)>& work) {
-    const Folder folder;
+    const TestFolder folder;
     NameReader name{folder.path() / "output.txt"};
     {
         auto first = must_open(options_for(folder));
@@ -208,7 +208,7 @@ bool sleeps(int calls, const std::function<Result<void>(FileLedger&, SegmentNumb
 
 /// A holder dies there on its way to a new file, with the power: the journal was synced, the output was not.
 void power_goes_at(const std::string& point, bool repaired) {
-    const Folder folder;
+    const TestFolder folder;
     const int code = run_in_child([&] {
         auto options = options_for(folder);
         options.boot = boot('A');
@@ -225,8 +225,7 @@ void power_goes_at(const std::string& point, bool repaired) {
     const auto whole = text_of(1) + text_of(2);
     fs::resize_file(named, 10);
     if (repaired) {
-        const auto report =
-            repair({.folder = folder.path(), .mode = RepairMode::rewrite, .dry_run = false, .boot = boot('B')});
+        const auto report = repair({.folder = folder.path(), .mode = RepairMode::rewrite, .boot = boot('B')});
         BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
         BOOST_TEST(content_of(named) == whole);
     }
@@ -273,7 +272,7 @@ BOOST_AUTO_TEST_CASE(a_holder_that_pauses_during_a_rotation_never_deletes_the_ne
     int calls = 0;
     for (bool slept = true; slept; ++calls) {
         BOOST_TEST_CONTEXT("asleep in front of call " << calls) {
-            const Folder folder;
+            const TestFolder folder;
             begin_in(folder);
             const auto next_holder = prepare_process([&] {
                 static_cast<void>(fail_points::arm("output.before_rename=exit"));
@@ -307,7 +306,7 @@ BOOST_AUTO_TEST_CASE(a_member_that_fails_to_open_the_new_file_never_writes_to_th
     int calls = 0;
     for (bool has_failed = true; has_failed; ++calls) {
         BOOST_TEST_CONTEXT("open() fails after " << calls << " calls") {
-            const Folder folder;
+            const TestFolder folder;
             auto holder = must_open(options_for(folder));
             const auto first = must_grant(*holder, 0).segment;
             must_append(*holder, first, make_round(1));
@@ -339,7 +338,7 @@ BOOST_AUTO_TEST_CASE(the_next_node_completes_a_rotation_that_crashed_at_any_poin
     int code = crash_status;
     for (int calls = 0; code != 0; ++calls) {
         BOOST_TEST_CONTEXT("dead in front of call " << calls) {
-            const Folder folder;
+            const TestFolder folder;
             NameReader name{folder.path() / "output.txt"};
             SegmentNumber segment;
             {
@@ -384,7 +383,7 @@ BOOST_AUTO_TEST_CASE(the_next_node_completes_a_rotation_that_crashed_at_any_poin
 }
 
 BOOST_AUTO_TEST_CASE(a_file_watcher_sees_the_rename_before_any_write_to_the_new_output) {
-    const Folder folder;
+    const TestFolder folder;
     begin_in(folder);
     Watcher files{folder};
     auto ledger = must_open(options_for(folder));
@@ -399,7 +398,7 @@ BOOST_AUTO_TEST_CASE(a_file_watcher_sees_the_rename_before_any_write_to_the_new_
 
 BOOST_AUTO_TEST_CASE(a_file_watcher_sees_the_rename_even_if_the_rotating_node_dies) {
     for (const bool starts_later : {false, true}) {
-        const Folder folder;
+        const TestFolder folder;
         begin_in(folder);
         auto options = options_for(folder);
         const auto holder = prepare_process([&] {
@@ -428,7 +427,7 @@ BOOST_AUTO_TEST_CASE(after_a_power_cut_a_torn_file_is_repaired_before_its_rotati
 }
 
 BOOST_AUTO_TEST_CASE(a_stray_file_that_blocks_a_rotation_is_reported_before_the_segment_is_sealed) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
     must_append(*ledger, grant.segment, make_round(1));
@@ -443,7 +442,7 @@ BOOST_AUTO_TEST_CASE(a_stray_file_that_blocks_a_rotation_is_reported_before_the_
 }
 
 BOOST_AUTO_TEST_CASE(a_missing_manifest_is_reported_as_an_error) {
-    const Folder folder;
+    const TestFolder folder;
     {
         auto ledger = must_open(options_for(folder));
         auto segment = must_grant(*ledger, 0).segment;
@@ -458,7 +457,7 @@ BOOST_AUTO_TEST_CASE(a_missing_manifest_is_reported_as_an_error) {
     BOOST_REQUIRE(!opened);
     BOOST_TEST(opened.error().message().find(".anel/manifest.* was removed or shortened") != std::string::npos,
                opened.error().message());
-    const auto repaired = repair({.folder = folder.path(), .mode = RepairMode::adopt, .dry_run = false, .boot = {}});
+    const auto repaired = repair({.folder = folder.path(), .mode = RepairMode::adopt, .boot = {}});
     BOOST_REQUIRE(!repaired);
     BOOST_TEST((repaired.error().code == ErrorCode::ledger_damaged), repaired.error().message());
     fs::rename(folder.path() / "kept", folder.path() / ".anel/manifest.2");
@@ -466,7 +465,7 @@ BOOST_AUTO_TEST_CASE(a_missing_manifest_is_reported_as_an_error) {
 }
 
 BOOST_AUTO_TEST_CASE(a_member_can_continue_a_rotation_that_the_holder_left_unfinished) {
-    const Folder folder;
+    const TestFolder folder;
     const auto holder = prepare_process([&] {
         static_cast<void>(fail_points::arm("output.before_rename=exit"));
         auto ledger = must_open(options_for(folder));

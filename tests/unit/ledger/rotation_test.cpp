@@ -72,7 +72,7 @@ private:
     })};
 };
 
-LedgerOptions rotating(const Folder& folder, const OutputRotation& rotation) {
+LedgerOptions rotating(const TestFolder& folder, const OutputRotation& rotation) {
     auto options = options_for(folder);
     options.settings.rotation = rotation;
     return options;
@@ -89,11 +89,11 @@ std::string rounds_of(std::uint64_t first, std::uint64_t last, std::size_t fille
 /// A file has the text of two rounds without filler.
 OutputRotation two_rounds() { return {.bytes = rounds_of(1, 2).size()}; }
 
-Result<RepairReport> repair_of(const Folder& folder, RepairMode mode) {
-    return repair({.folder = folder.path(), .mode = mode, .dry_run = false, .boot = {}});
+Result<RepairReport> repair_of(const TestFolder& folder, RepairMode mode) {
+    return repair({.folder = folder.path(), .mode = mode, .boot = {}});
 }
 
-VerifyReport verify_clean(const Folder& folder) {
+VerifyReport verify_clean(const TestFolder& folder) {
     const auto report = verify_ledger(folder.path());
     BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(!report->difference, report->difference.value_or(""));
@@ -183,7 +183,7 @@ BOOST_AUTO_TEST_CASE(rotation_by_size_respects_the_minimum_time_between_rotation
 }
 
 BOOST_AUTO_TEST_CASE(rotated_files_are_numbered_and_the_newest_file_keeps_the_plain_name) {
-    const Folder folder;
+    const TestFolder folder;
     Holder holder{rotating(folder, two_rounds())};
     for (int count = 0; count < 5; ++count) {
         holder.add();
@@ -205,7 +205,7 @@ BOOST_AUTO_TEST_CASE(rotated_files_are_numbered_and_the_newest_file_keeps_the_pl
 }
 
 BOOST_AUTO_TEST_CASE(rotation_is_off_by_default_and_creates_no_extra_files) {
-    const Folder folder;
+    const TestFolder folder;
     Holder holder{options_for(folder)};
     holder.add(700'000);
     holder.add(700'000);
@@ -217,7 +217,7 @@ BOOST_AUTO_TEST_CASE(rotation_is_off_by_default_and_creates_no_extra_files) {
 }
 
 BOOST_AUTO_TEST_CASE(rotation_continues_after_the_oldest_files_are_deleted) {
-    const Folder folder;
+    const TestFolder folder;
     {
         Holder holder{rotating(folder, {.bytes = 900'000})};
         for (int count = 0; count < 5; ++count) {
@@ -237,7 +237,7 @@ BOOST_AUTO_TEST_CASE(rotation_continues_after_the_oldest_files_are_deleted) {
 }
 
 BOOST_AUTO_TEST_CASE(an_edited_or_missing_rotated_file_is_detected) {
-    const Folder folder;
+    const TestFolder folder;
     Holder holder{rotating(folder, {.bytes = 900'000})};
     for (int count = 0; count < 5; ++count) {
         holder.add(700'000);
@@ -276,7 +276,7 @@ BOOST_AUTO_TEST_CASE(an_edited_or_missing_rotated_file_is_detected) {
 }
 
 BOOST_AUTO_TEST_CASE(verify_sees_files_that_were_created_after_it_opened_the_output) {
-    const Folder folder;
+    const TestFolder folder;
     Holder holder{rotating(folder, {.bytes = 900'000})};
     holder.add(700'000);
     auto opened = open_to_read(folder.path());
@@ -292,7 +292,7 @@ BOOST_AUTO_TEST_CASE(verify_sees_files_that_were_created_after_it_opened_the_out
 }
 
 BOOST_AUTO_TEST_CASE(a_node_starts_normally_if_the_output_rotates_during_its_startup) {
-    const Folder folder;
+    const TestFolder folder;
     Holder holder{rotating(folder, two_rounds())};
     holder.add();
     holder.checkpoint();
@@ -307,7 +307,7 @@ BOOST_AUTO_TEST_CASE(a_node_starts_normally_if_the_output_rotates_during_its_sta
 }
 
 BOOST_AUTO_TEST_CASE(a_node_tolerates_its_segment_being_trimmed_while_it_reads) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     const auto segment = must_grant(*ledger, 0).segment;
     must_append(*ledger, segment, make_round(1));
@@ -328,7 +328,7 @@ BOOST_AUTO_TEST_CASE(a_node_tolerates_its_segment_being_trimmed_while_it_reads) 
 }
 
 BOOST_AUTO_TEST_CASE(verify_reports_no_error_for_a_file_that_is_renamed_while_it_runs) {
-    const Folder folder;
+    const TestFolder folder;
     const int code = run_in_child([&] {
         auto ledger = must_open(options_for(folder));
         const auto segment = must_grant(*ledger, 0).segment;
@@ -341,7 +341,7 @@ BOOST_AUTO_TEST_CASE(verify_reports_no_error_for_a_file_that_is_renamed_while_it
     OpenHook files;
     auto opened = open_to_read(folder.path());
     BOOST_REQUIRE_MESSAGE(opened.has_value(), error_text(opened));
-    files.before_open("2", 2, [&] {
+    files.before_open("2", 1, [&] {
         auto other = must_open(options_for(folder));
         static_cast<void>(other->read({0}));
         for (std::uint64_t round = 2; round <= 4; ++round) {
@@ -356,7 +356,7 @@ BOOST_AUTO_TEST_CASE(verify_reports_no_error_for_a_file_that_is_renamed_while_it
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_restores_a_rotated_file_from_the_journal) {
-    const Folder folder;
+    const TestFolder folder;
     {
         Holder holder{rotating(folder, two_rounds())};
         for (int count = 0; count < 5; ++count) {
@@ -372,8 +372,8 @@ BOOST_AUTO_TEST_CASE(a_repair_restores_a_rotated_file_from_the_journal) {
 }
 
 BOOST_AUTO_TEST_CASE(a_backup_has_all_files_and_can_be_used_as_a_ledger) {
-    const Folder folder;
-    const Folder target;
+    const TestFolder folder;
+    const TestFolder target;
     Holder holder{rotating(folder, {.bytes = 900'000})};
     for (int count = 0; count < 4; ++count) {
         holder.add(700'000);

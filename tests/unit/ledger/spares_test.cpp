@@ -13,9 +13,10 @@
 #include <set>
 #include <thread>
 
-#include "common/files/env.hpp"
-#include "features/reading/opened_ledger.hpp"
+#include "common/files/io/env.hpp"
+#include "common/files/io/system_calls.hpp"
 #include "features/repair/verify/verify.hpp"
+#include "ring/ledger/opened_ledger.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
@@ -40,7 +41,7 @@ std::size_t descriptors_of(int fd) {
 
 /// A folder whose nodes take turns, and what they have written.
 struct SparesFixture {
-    Folder folder;
+    TestFolder folder;
     Intercept quick{quick_disk};
     char boot_name = 'A';
     std::uint64_t round = 0;
@@ -108,7 +109,7 @@ struct SparesFixture {
         must_checkpoint(*node, round);
         node.reset();
         node = granted();
-        BOOST_REQUIRE(status_if_same(AT_FDCWD, file("journal", segment.value).c_str(), inode));
+        BOOST_REQUIRE(find_file(file("journal", segment.value)).value().inode == inode);
         return node;
     }
     std::uint64_t rounds_after_a_power_cut() {
@@ -148,7 +149,7 @@ BOOST_FIXTURE_TEST_CASE(nodes_under_load_reuse_spares_instead_of_creating_segmen
             node->wait_for_checkpoint();
         }
         work(*nodes.at(static_cast<std::size_t>(turn) % nodes.size()), 1);
-        const auto identity = identity_of(descriptor("journal", segment.value).get(), "").value();
+        const auto identity = File::open(file("journal", segment.value))->identity().value();
         files.emplace(identity.inode, identity.created_ns);
         BOOST_TEST((life() != 0) == (turn >= 2));
     }
@@ -191,7 +192,7 @@ BOOST_FIXTURE_TEST_CASE(a_spare_older_than_a_day_is_deleted_along_with_its_old_t
         }
     } aging;
     const auto node = granted();
-    const auto identity = identity_of(descriptor("journal", 1).get(), "").value();
+    const auto identity = File::open(file("journal", 1))->identity().value();
     if (identity.created_ns == 0) return;  // this file system does not tell the age of a file
     aging.old_inode = identity.inode;
     auto secret = make_round(++round);
@@ -457,7 +458,7 @@ BOOST_FIXTURE_TEST_CASE(a_node_closes_old_segments_outside_its_main_loop, Spares
 BOOST_FIXTURE_TEST_CASE(a_node_detects_a_journal_rollback_even_if_its_segment_became_a_spare, SparesFixture) {
     const auto sleeper = granted();
     say(*sleeper);
-    const Folder copy;
+    const TestFolder copy;
     std::filesystem::copy(folder.path() / ".anel/journal/1", copy.path());
     rotate(*sleeper);
     say(*sleeper);

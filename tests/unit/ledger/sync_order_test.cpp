@@ -57,7 +57,7 @@ private:
 /// Two nodes share segment 1, and round 1 is decided. `slow` syncs it, and while it does, `meanwhile` is done with the
 /// other's ledger. @return what is durable then.
 std::uint64_t durable_after(const std::function<void(FileLedger&, SegmentNumber)>& meanwhile) {
-    const Folder folder;
+    const TestFolder folder;
     auto other = must_open(options_for(folder));
     const auto segment = must_grant(*other, 0).segment;
     must_append(*other, segment, make_round(1));
@@ -78,7 +78,7 @@ std::uint64_t durable_after(const std::function<void(FileLedger&, SegmentNumber)
 
 // Regression: acked rounds are in a segment whose name was never synced.
 BOOST_AUTO_TEST_CASE(a_grant_syncs_its_prerequisites_before_it_publishes_its_segment) {
-    const Folder folder;
+    const TestFolder folder;
     auto holder = must_open(options_for(folder));
     must_append(*holder, must_grant(*holder, 0).segment, make_round(1));
     Recorder files;
@@ -91,7 +91,7 @@ BOOST_AUTO_TEST_CASE(a_grant_syncs_its_prerequisites_before_it_publishes_its_seg
 }
 
 BOOST_AUTO_TEST_CASE(a_checkpoint_is_durable_before_the_files_that_it_replaces_are_deleted) {
-    const Folder folder;
+    const TestFolder folder;
     auto writer = must_open(options_for(folder));
     auto segment = must_grant(*writer, 0).segment;
     must_append(*writer, segment, make_round(1));
@@ -113,7 +113,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_is_durable_before_the_files_that_it_replaces_a
 }
 
 BOOST_AUTO_TEST_CASE(a_checkpoint_syncs_a_folder_only_if_it_may_have_an_unsynced_entry) {
-    const Folder folder;
+    const TestFolder folder;
     Recorder files;
     auto ledger = must_open(options_for(folder));
     const auto segment = must_grant(*ledger, 0).segment;
@@ -141,7 +141,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_syncs_a_folder_only_if_it_may_have_an_unsynced
 
 // Regression: a power cut keeps the deletion but loses the checkpoint, whose writer had not synced the folder yet.
 BOOST_AUTO_TEST_CASE(a_paused_candidate_syncs_the_checkpoint_that_covers_its_segment_before_deleting_it) {
-    const Folder folder;
+    const TestFolder folder;
     auto paused = must_open(options_for(folder));
     auto other = must_open(options_for(folder));
     std::atomic<bool> has_linked{false};
@@ -167,7 +167,7 @@ BOOST_AUTO_TEST_CASE(a_paused_candidate_syncs_the_checkpoint_that_covers_its_seg
 }
 
 BOOST_AUTO_TEST_CASE(a_node_syncs_a_newer_checkpoint_before_deleting_the_block_copies_that_it_replaces) {
-    const Folder folder;
+    const TestFolder folder;
     auto other = must_open(options_for(folder));
     const auto segment = must_grant(*other, 0).segment;
     for (const auto round : {1U, 2U}) must_append(*other, segment, make_round(round));
@@ -190,7 +190,7 @@ BOOST_AUTO_TEST_CASE(a_node_syncs_a_newer_checkpoint_before_deleting_the_block_c
 
 BOOST_AUTO_TEST_CASE(the_output_is_written_back_block_by_block_before_a_checkpoint_syncs_it) {
     constexpr off_t block = OutputWriter::write_back_bytes;
-    const Folder folder;
+    const TestFolder folder;
     std::vector<std::pair<off_t, off_t>> blocks;
     const Intercept recorder{before_each([&](const FileCall& call) {
         if (call.kind == FileCall::write_back) blocks.emplace_back(call.offset, call.bytes);

@@ -98,7 +98,7 @@ struct FiveFiles {
         return read_from(folder.path(), selection);
     }
 
-    Folder folder;
+    TestFolder folder;
     Writer writer{folder.path(), 400};
 };
 
@@ -124,7 +124,7 @@ int syncs_of(const std::function<void()>& action) {
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(a_reader_is_woken_by_a_sync_but_not_by_a_write_or_a_refresh) {
-    const Folder folder;
+    const TestFolder folder;
     Writer writer{folder.path()};
     FolderReader reader{folder.path()};
     BOOST_REQUIRE(reader.refresh());
@@ -144,7 +144,7 @@ BOOST_AUTO_TEST_CASE(a_reader_is_woken_by_a_sync_but_not_by_a_write_or_a_refresh
 }
 
 BOOST_AUTO_TEST_CASE(in_a_replica_a_message_is_readable_once_it_is_decided) {
-    const Folder folder;
+    const TestFolder folder;
     Writer writer{folder.path()};
     writer.add(2);
     DurableRounds rounds{open_to_read(folder.path()).value()};
@@ -154,7 +154,7 @@ BOOST_AUTO_TEST_CASE(in_a_replica_a_message_is_readable_once_it_is_decided) {
 }
 
 BOOST_AUTO_TEST_CASE(a_nodes_reader_looks_past_the_durable_counter_only_if_it_may_be_stale) {
-    const Folder folder;
+    const TestFolder folder;
     Writer writer{folder.path()};
     writer.add(1);
     writer.sync();
@@ -174,7 +174,7 @@ BOOST_AUTO_TEST_CASE(a_nodes_reader_looks_past_the_durable_counter_only_if_it_ma
 }
 
 BOOST_AUTO_TEST_CASE(in_a_replica_several_cursor_commits_share_one_sync) {
-    const Folder folder;
+    const TestFolder folder;
     Writer writer{folder.path()};
     std::ofstream{folder.path() / ".anel/replica"}.close();
     int syncs = 0;
@@ -191,7 +191,7 @@ BOOST_AUTO_TEST_CASE(in_a_replica_several_cursor_commits_share_one_sync) {
 // Regression: a reader sees text that a power cut could still undo.
 // Promise S5: bytes never change.
 BOOST_AUTO_TEST_CASE(a_message_is_readable_once_it_is_durable) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     int syncs = 0;
     DurableRounds rounds{open_to_read(folder.path()).value()};
@@ -212,7 +212,7 @@ BOOST_AUTO_TEST_CASE(a_message_is_readable_once_it_is_durable) {
 }
 
 BOOST_AUTO_TEST_CASE(a_reader_gets_text_from_the_journal_if_the_output_lacks_it) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
     must_append(*ledger, grant.segment, make_round(1));
@@ -224,7 +224,7 @@ BOOST_AUTO_TEST_CASE(a_reader_gets_text_from_the_journal_if_the_output_lacks_it)
 }
 
 BOOST_AUTO_TEST_CASE(a_reader_tails_the_journal_across_new_and_trimmed_segments) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     FolderSource early{folder.path()};
     auto grant = must_grant(*ledger, 0);
@@ -245,7 +245,7 @@ BOOST_AUTO_TEST_CASE(a_reader_tails_the_journal_across_new_and_trimmed_segments)
 }
 
 BOOST_AUTO_TEST_CASE(a_reader_gets_text_from_the_journal_if_a_reboot_lost_it) {
-    const Folder folder;
+    const TestFolder folder;
     auto options = options_for(folder);
     options.boot = boot('x');
     {
@@ -270,7 +270,7 @@ BOOST_AUTO_TEST_CASE(a_reader_gets_text_from_the_journal_if_a_reboot_lost_it) {
 BOOST_AUTO_TEST_CASE(a_search_matches_a_full_scan_even_if_clocks_went_backwards) {
     ANEL_LOG_SEED();
     testing::Dice dice{testing::seed()};
-    const Folder folder;
+    const TestFolder folder;
     Writer writer{folder.path(), 2000};
     std::vector<WallTime> times;  // of each message
     WallTime now = 500;
@@ -347,7 +347,7 @@ BOOST_FIXTURE_TEST_CASE(a_damaged_index_is_reported_by_readers_and_by_verify, Fi
 }
 
 BOOST_FIXTURE_TEST_CASE(a_backup_can_be_searched_like_the_original, FiveFiles) {
-    const Folder copy;
+    const TestFolder copy;
     BOOST_REQUIRE(backup(folder.path(), copy.path()));
     BOOST_TEST(read_from(copy.path(), {.search = {5000, 11'000}}).sequences == from_to(9, 22));
 }
@@ -355,8 +355,8 @@ BOOST_FIXTURE_TEST_CASE(a_backup_can_be_searched_like_the_original, FiveFiles) {
 // Here, the ledger has the same id and sequence numbers as before, but different messages.
 // Promise S7: one history.
 BOOST_AUTO_TEST_CASE(a_cursor_is_rejected_if_its_round_was_rolled_back) {
-    const Folder folder;
-    const Folder snapshot;
+    const TestFolder folder;
+    const TestFolder snapshot;
     const auto copy_over = [](const fs::path& from, const fs::path& to) {
         fs::copy(from, to, fs::copy_options::recursive | fs::copy_options::overwrite_existing);
     };
@@ -386,7 +386,7 @@ BOOST_FIXTURE_TEST_CASE(a_cursor_of_another_ledger_is_refused, FiveFiles) {
 }
 
 BOOST_AUTO_TEST_CASE(an_adoption_never_reuses_an_acked_sequence_for_different_text) {
-    const Folder copy;
+    const TestFolder copy;
     {
         const FiveFiles original;
         BOOST_REQUIRE(backup(original.folder.path(), copy.path()));

@@ -6,7 +6,7 @@
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 
-#include "common/files/folder_lock.hpp"
+#include "common/files/data_folder/folder_lock.hpp"
 #include "features/backup/backup.hpp"
 #include "features/repair/repair.hpp"
 #include "features/repair/verify/verify.hpp"
@@ -28,7 +28,7 @@ using enum FindingKind;
 constexpr std::size_t large = 600'000;
 
 /// Rounds 1 to 4, each in a segment of its own; the journal below round 3 is trimmed.
-void make_long_ledger(const Folder& folder) {
+void make_long_ledger(const TestFolder& folder) {
     auto ledger = must_open(options_for(folder));
     auto segment = must_grant(*ledger, 0).segment;
     for (std::uint64_t round = 1; round <= 4; ++round) {
@@ -49,25 +49,25 @@ std::string long_output() {
 }
 const std::uint64_t third = 3 * text_of(1, "a", large).size();  ///< where round 4 begins
 
-RepairOptions options_of(const Folder& folder, RepairMode mode) {
+RepairOptions options_of(const TestFolder& folder, RepairMode mode) {
     RepairOptions options;
     options.folder = folder.path();
     options.mode = mode;
     return options;
 }
-RepairReport must_repair(const Folder& folder, RepairMode mode = RepairMode::rewrite) {
+RepairReport must_repair(const TestFolder& folder, RepairMode mode = RepairMode::rewrite) {
     auto report = repair(options_of(folder, mode));
     BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     return *report;
 }
-VerifyReport must_be_clean(const Folder& folder) {
+VerifyReport must_be_clean(const TestFolder& folder) {
     auto report = verify_ledger(folder.path());
     BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     BOOST_TEST(!report->difference, report->difference.value_or(""));
     return *report;
 }
 /// Starts a new epoch, which appends one more round.
-void write_next_round(const Folder& folder, std::uint64_t round, const std::string& before,
+void write_next_round(const TestFolder& folder, std::uint64_t round, const std::string& before,
                       std::optional<BootId> boot_id = {}) {
     auto options = options_for(folder);
     options.boot = boot_id;
@@ -82,7 +82,7 @@ void write_next_round(const Folder& folder, std::uint64_t round, const std::stri
     must_checkpoint(*ledger, round);
     must_be_clean(folder);
 }
-void put(const Folder& folder, std::uint64_t offset, std::string_view text) {
+void put(const TestFolder& folder, std::uint64_t offset, std::string_view text) {
     std::fstream file{folder.path() / "output.txt"};
     file.seekp(static_cast<std::streamoff>(offset));
     file.write(text.data(), static_cast<std::streamsize>(text.size()));
@@ -95,21 +95,21 @@ void copy_over(const fs::path& from, const fs::path& to) {
     fs::copy(from, to, fs::copy_options::recursive);
     fs::remove(to.string() + ".held");
 }
-void copy_folder(const Folder& from, const Folder& to) {
+void copy_folder(const TestFolder& from, const TestFolder& to) {
     for (const char* name : {".anel", "output.txt"}) {
         copy_over(from.path() / name, to.path() / name);
     }
 }
-Error refusal(const Folder& folder) {
+Error refusal(const TestFolder& folder) {
     auto ledger = FileLedger::open(options_for(folder));
     BOOST_REQUIRE(!ledger);
     return ledger.error();
 }
 
 /// The .anel of an older copy beside an output.txt that has one round more, and some text behind that.
-void restore_older_ledger(const Folder& folder, std::string_view end) {
+void restore_older_ledger(const TestFolder& folder, std::string_view end) {
     make_long_ledger(folder);
-    const Folder backup;
+    const TestFolder backup;
     copy_folder(folder, backup);
     {
         auto ledger = must_open(options_for(folder));
@@ -123,7 +123,7 @@ void restore_older_ledger(const Folder& folder, std::string_view end) {
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(repairing_an_intact_folder_does_nothing) {
-    const Folder folder;
+    const TestFolder folder;
     make_long_ledger(folder);
     for (const auto mode : {RepairMode::rewrite, RepairMode::adopt}) {
         const auto report = must_repair(folder, mode);
@@ -137,14 +137,13 @@ BOOST_AUTO_TEST_CASE(repairing_an_intact_folder_does_nothing) {
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_restores_text_from_the_journal_and_reports_the_bytes) {
-    const Folder folder;
+    const TestFolder folder;
     make_long_ledger(folder);
     put(folder, third + 100, "edited");
     fs::resize_file(folder.path() / "output.txt", third + 5000);
-    auto options = options_of(folder, RepairMode::rewrite);
-    options.dry_run = true;
+    const auto options = options_of(folder, RepairMode::rewrite);
     const std::vector<ByteRange> expected{{third + 100, third + 106}, {third + 5000, long_output().size()}};
-    const auto dry = repair(options);
+    const auto dry = preview_repair(options);
     BOOST_TEST(fs::file_size(folder.path() / "output.txt") == third + 5000);
     BOOST_TEST(describe(*dry, options).back() == "can be repaired");
     // One record was cut and edited: from the first to behind the last byte that differs.
@@ -158,7 +157,7 @@ BOOST_AUTO_TEST_CASE(a_repair_restores_text_from_the_journal_and_reports_the_byt
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_and_a_node_cannot_run_at_the_same_time) {
-    const Folder folder;
+    const TestFolder folder;
     {
         auto ledger = must_open(options_for(folder));
         auto report = repair(options_of(folder, RepairMode::rewrite));
@@ -166,22 +165,20 @@ BOOST_AUTO_TEST_CASE(a_repair_and_a_node_cannot_run_at_the_same_time) {
         BOOST_TEST((report.error().code == ErrorCode::folder_unusable));
         BOOST_TEST(report.error().message().find(fmt::format("process {}", ::getpid())) != std::string::npos,
                    report.error().message());
-        auto options = options_of(folder, RepairMode::rewrite);
-        options.dry_run = true;
-        BOOST_TEST(repair(options).has_value());
+        BOOST_TEST(preview_repair(options_of(folder, RepairMode::rewrite)).has_value());
     }
     static_cast<void>(must_repair(folder));
     auto folders = open_data_folder(folder.path(), std::nullopt);
-    BOOST_REQUIRE(take_exclusive_folder_lock(folders->data.get(), *folders).has_value());
+    BOOST_REQUIRE(take_exclusive_folder_lock(folders->data, *folders).has_value());
     const auto error = refusal(folder);
     BOOST_TEST((error.code == ErrorCode::folder_unusable));
     BOOST_TEST(error.message().find("anel repair or migrate is running") != std::string::npos, error.message());
 }
 
 BOOST_AUTO_TEST_CASE(an_adopted_copy_of_a_folder_continues_its_sequence_numbers) {
-    const Folder original;
+    const TestFolder original;
     make_long_ledger(original);
-    const Folder copy;
+    const TestFolder copy;
     copy_folder(original, copy);
     const auto error = refusal(copy);
     BOOST_TEST((error.code == ErrorCode::modified_externally));
@@ -202,7 +199,7 @@ BOOST_AUTO_TEST_CASE(an_adopted_copy_of_a_folder_continues_its_sequence_numbers)
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_can_accept_edits_of_text_older_than_the_journal) {
-    const Folder folder;
+    const TestFolder folder;
     make_long_ledger(folder);
     put(folder, 700'000, "edited");
     put(folder, third + 10, "edited");
@@ -227,7 +224,7 @@ BOOST_AUTO_TEST_CASE(a_repair_can_accept_edits_of_text_older_than_the_journal) {
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_replaces_permanently_lost_text_with_spaces) {
-    const Folder folder;
+    const TestFolder folder;
     make_long_ledger(folder);
     fs::resize_file(folder.path() / "output.txt", 1'000'000);
     const auto begin = 2 * text_of(1, "a", large).size();  // of what the journal has
@@ -246,7 +243,7 @@ BOOST_AUTO_TEST_CASE(a_repair_replaces_permanently_lost_text_with_spaces) {
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_recreates_a_missing_output_if_the_journal_has_all_of_it) {
-    const Folder folder;
+    const TestFolder folder;
     {
         auto ledger = must_open(options_for(folder));
         const auto grant = must_grant(*ledger, 0);
@@ -267,7 +264,7 @@ BOOST_AUTO_TEST_CASE(a_repair_recreates_a_missing_output_if_the_journal_has_all_
 
 BOOST_AUTO_TEST_CASE(a_repair_keeps_output_text_that_is_newer_than_a_restored_ledger) {
     for (const std::string_view end : {"\n", ""}) {
-        const Folder folder;
+        const TestFolder folder;
         restore_older_ledger(folder, end);
         BOOST_TEST(refusal(folder).message().find(".anel was copied or restored") != std::string::npos);
         const auto before = folder.output();
@@ -282,7 +279,7 @@ BOOST_AUTO_TEST_CASE(a_repair_keeps_output_text_that_is_newer_than_a_restored_le
 
 BOOST_AUTO_TEST_CASE(a_second_adoption_preserves_the_text_that_the_first_one_kept) {
     for (const auto& later : {std::optional<BootId>{}, std::optional{boot('B')}}) {
-        const Folder folder;
+        const TestFolder folder;
         restore_older_ledger(folder, "");
         const auto before = folder.output() + "\n";
         static_cast<void>(must_repair(folder, RepairMode::adopt));
@@ -300,7 +297,7 @@ BOOST_AUTO_TEST_CASE(a_second_adoption_preserves_the_text_that_the_first_one_kep
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_detects_changes_to_adopted_text_before_the_ring_has_resumed) {
-    const Folder folder;
+    const TestFolder folder;
     restore_older_ledger(folder, "\n");
     auto text = folder.output();
     static_cast<void>(must_repair(folder, RepairMode::adopt));
@@ -321,11 +318,11 @@ BOOST_AUTO_TEST_CASE(a_repair_detects_changes_to_adopted_text_before_the_ring_ha
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_keeps_every_session) {
-    const Folder original;
+    const TestFolder original;
     make_long_ledger(original);
-    const Folder copy;
+    const TestFolder copy;
     copy_folder(original, copy);
-    const auto sessions_of = [](const Folder& folder) {
+    const auto sessions_of = [](const TestFolder& folder) {
         auto ledger = must_open(options_for(folder));
         auto history = ledger->read({0});
         BOOST_REQUIRE(history.has_value());
@@ -343,7 +340,7 @@ BOOST_AUTO_TEST_CASE(a_repair_keeps_every_session) {
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_keeps_externally_appended_text_on_request) {
-    const Folder folder;
+    const TestFolder folder;
     make_long_ledger(folder);
     std::ofstream{folder.path() / "output.txt", std::ios::app} << "a note\n";
     BOOST_TEST(must_repair(folder, RepairMode::adopt).ranges(appended).at(0).begin == long_output().size());
@@ -351,7 +348,7 @@ BOOST_AUTO_TEST_CASE(a_repair_keeps_externally_appended_text_on_request) {
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_does_not_cut_off_messages_that_an_insertion_has_moved) {
-    const Folder folder;
+    const TestFolder folder;
     make_long_ledger(folder);
     std::ofstream{folder.path() / "output.txt", std::ios::app} << "a note\n";
     static_cast<void>(must_repair(folder, RepairMode::adopt));  // the journal is empty now
@@ -362,7 +359,7 @@ BOOST_AUTO_TEST_CASE(a_repair_does_not_cut_off_messages_that_an_insertion_has_mo
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_that_was_interrupted_while_swapping_ledgers_can_be_completed) {
-    const Folder folder;
+    const TestFolder folder;
     make_long_ledger(folder);
     fs::rename(folder.path() / ".anel", folder.path() / ".anel.new");
     const auto error = refusal(folder);
@@ -372,7 +369,7 @@ BOOST_AUTO_TEST_CASE(a_repair_that_was_interrupted_while_swapping_ledgers_can_be
 }
 
 BOOST_AUTO_TEST_CASE(an_unfinished_repair_is_ignored_once_the_ring_has_resumed) {
-    const Folder folder;
+    const TestFolder folder;
     make_long_ledger(folder);
     fs::copy(folder.path() / ".anel", folder.path() / ".anel.new", fs::copy_options::recursive);
     write_next_round(folder, 5, long_output());
@@ -385,7 +382,7 @@ BOOST_AUTO_TEST_CASE(an_unfinished_repair_is_ignored_once_the_ring_has_resumed) 
 
 BOOST_AUTO_TEST_CASE(a_repair_refuses_an_output_whose_text_is_at_the_wrong_offsets) {
     for (const auto mode : {RepairMode::rewrite, RepairMode::adopt}) {
-        const Folder folder;
+        const TestFolder folder;
         make_long_ledger(folder);
         auto text = folder.output();
         text.insert(10, "a line that somebody inserted\n");
@@ -399,7 +396,7 @@ BOOST_AUTO_TEST_CASE(a_repair_refuses_an_output_whose_text_is_at_the_wrong_offse
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_reports_a_damaged_checkpoint) {
-    const Folder folder;
+    const TestFolder folder;
     make_long_ledger(folder);
     fs::resize_file(folder.path() / ".anel/checkpoint/3", 120);
     const auto read = must_open(options_for(folder))->read({0});
@@ -413,11 +410,11 @@ BOOST_AUTO_TEST_CASE(a_repair_reports_a_damaged_checkpoint) {
 }
 
 BOOST_AUTO_TEST_CASE(a_backup_right_after_a_repair_includes_the_trailing_text) {
-    const Folder folder;
+    const TestFolder folder;
     restore_older_ledger(folder, "\n");
     const auto before = folder.output();
     BOOST_TEST(must_repair(folder, RepairMode::adopt).adopted);
-    const Folder target;
+    const TestFolder target;
     const auto copied = backup(folder.path(), target.path());
     BOOST_REQUIRE_MESSAGE(copied, error_text(copied));
     BOOST_TEST(target.output() == before);
@@ -431,7 +428,7 @@ BOOST_AUTO_TEST_CASE(an_adoption_gives_the_same_ledger_with_or_without_a_reboot)
     const std::optional<BootId> here;
     const std::optional<BootId> next = boot('B');
     for (const auto& [adopted_in, started_in] : {std::pair{here, here}, std::pair{next, next}, std::pair{here, next}}) {
-        const Folder folder;
+        const TestFolder folder;
         std::string before;
         {
             auto ledger = must_open(options_for(folder));
@@ -449,7 +446,7 @@ BOOST_AUTO_TEST_CASE(an_adoption_gives_the_same_ledger_with_or_without_a_reboot)
                       }) == 77);
         std::ofstream{folder.path() / "output.txt", std::ios::app} << "what was acked after the copy was taken\n";
         before = folder.output();
-        const Folder copy;
+        const TestFolder copy;
         copy_folder(folder, copy);
         auto options = options_of(copy, RepairMode::adopt);
         options.boot = adopted_in;
@@ -462,7 +459,7 @@ BOOST_AUTO_TEST_CASE(an_adoption_gives_the_same_ledger_with_or_without_a_reboot)
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_continues_if_the_checksums_were_deleted) {
-    const Folder folder;
+    const TestFolder folder;
     make_long_ledger(folder);
     fs::remove(folder.path() / index_name(1));
     BOOST_TEST((must_repair(folder).ranges(unchecked) == std::vector{ByteRange{0, 2 * third / 3}}));
@@ -474,7 +471,7 @@ BOOST_AUTO_TEST_CASE(a_repair_continues_if_the_checksums_were_deleted) {
 }
 
 BOOST_AUTO_TEST_CASE(a_repair_reports_damage_that_nothing_can_restore) {
-    const Folder folder;
+    const TestFolder folder;
     make_long_ledger(folder);
     {
         std::fstream file{folder.path() / ".anel/journal/4"};
@@ -488,13 +485,13 @@ BOOST_AUTO_TEST_CASE(a_repair_reports_damage_that_nothing_can_restore) {
 
 BOOST_AUTO_TEST_CASE(a_crashed_repair_is_finished_by_the_next_repair) {
     // Everything at once: copied, edited and cut.
-    const Folder source;
+    const TestFolder source;
     make_long_ledger(source);
     for (const CrashPoint cut : {CrashPoint::before, CrashPoint::within_write}) {
         int code = crash_status;
         for (int calls = 0; code != 0; ++calls) {
             BOOST_TEST_CONTEXT("call " << calls << (cut == CrashPoint::before ? ", before" : ", within a write")) {
-                const Folder folder;
+                const TestFolder folder;
                 copy_folder(source, folder);
                 put(folder, 10, "edited");
                 fs::resize_file(folder.path() / "output.txt", 1'000'000);

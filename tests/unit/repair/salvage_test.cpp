@@ -2,7 +2,7 @@
 #include <boost/test/unit_test.hpp>
 #include <numeric>
 
-#include "common/files/bytes.hpp"
+#include "common/files/io/bytes.hpp"
 #include "features/reading/folder_reader.hpp"
 #include "features/repair/repair.hpp"
 #include "features/retention/prune.hpp"
@@ -74,7 +74,7 @@ struct Damaged {
     }
     [[nodiscard]] History history() const { return must_open(options_for(folder))->read({0}).value(); }
 
-    Folder folder;
+    TestFolder folder;
     std::uint64_t last;
     fs::path segment;
 };

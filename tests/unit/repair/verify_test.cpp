@@ -5,7 +5,7 @@
 #include <csignal>
 #include <fstream>
 
-#include "common/files/env.hpp"
+#include "common/files/io/env.hpp"
 #include "features/repair/verify/verify.hpp"
 #include "tests/support/fail_points/fail_points.hpp"
 #include "tests/unit/error_text.hpp"
@@ -17,7 +17,7 @@ using namespace anel::test;
 BOOST_AUTO_TEST_SUITE(verification)
 
 namespace {
-VerifyReport must_verify(const Folder& folder) {
+VerifyReport must_verify(const TestFolder& folder) {
     auto report = verify_ledger(folder.path());
     BOOST_REQUIRE_MESSAGE(report.has_value(), error_text(report));
     return *report;
@@ -42,7 +42,7 @@ void put(const std::filesystem::path& path, std::uint64_t offset, char value) {
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(a_running_ledger_passes_verification) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     BOOST_TEST(!must_verify(folder).difference);
     const auto grant = must_grant(*ledger, 0);
@@ -59,7 +59,7 @@ BOOST_AUTO_TEST_CASE(a_running_ledger_passes_verification) {
 }
 
 BOOST_AUTO_TEST_CASE(a_decided_round_whose_text_is_not_written_yet_is_not_an_error) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
     must_append(*ledger, grant.segment, make_round(1));
@@ -71,7 +71,7 @@ BOOST_AUTO_TEST_CASE(a_decided_round_whose_text_is_not_written_yet_is_not_an_err
 }
 
 BOOST_AUTO_TEST_CASE(verify_tolerates_unwritten_text_while_a_grant_is_in_progress) {
-    const Folder folder;
+    const TestFolder folder;
     const auto grant_until = [&](const char* fail_point) {
         return run_in_child([&] {
             const ArmedFailPoints armed{fail_point};
@@ -101,7 +101,7 @@ BOOST_AUTO_TEST_CASE(verify_tolerates_unwritten_text_while_a_grant_is_in_progres
 }
 
 BOOST_AUTO_TEST_CASE(a_single_changed_byte_in_the_output_is_detected) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
     must_append(*ledger, grant.segment, make_round(1));
@@ -115,7 +115,7 @@ BOOST_AUTO_TEST_CASE(a_single_changed_byte_in_the_output_is_detected) {
 }
 
 BOOST_AUTO_TEST_CASE(the_last_round_may_be_incomplete_but_must_not_contain_wrong_bytes) {
-    const Folder folder;
+    const TestFolder folder;
     const auto output = folder.path() / "output.txt";
     auto ledger = must_open(options_for(folder));
     must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
@@ -134,7 +134,7 @@ BOOST_AUTO_TEST_CASE(the_last_round_may_be_incomplete_but_must_not_contain_wrong
 }
 
 BOOST_AUTO_TEST_CASE(the_last_round_may_contain_any_bytes_after_a_power_cut) {
-    const Folder folder;
+    const TestFolder folder;
     auto options = options_for(folder);
     options.boot = boot('A');
     auto ledger = must_open(options);
@@ -146,7 +146,7 @@ BOOST_AUTO_TEST_CASE(the_last_round_may_contain_any_bytes_after_a_power_cut) {
 }
 
 BOOST_AUTO_TEST_CASE(verify_reports_the_sequences_of_edited_text_older_than_the_journal) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     (void)fill_below_the_journal(*ledger);
     BOOST_TEST(!must_verify(folder).difference);
@@ -159,7 +159,7 @@ BOOST_AUTO_TEST_CASE(verify_reports_the_sequences_of_edited_text_older_than_the_
 }
 
 BOOST_AUTO_TEST_CASE(bytes_between_rounds_are_checked_even_after_the_journal_is_trimmed) {
-    const Folder folder;
+    const TestFolder folder;
     const auto output = folder.path() / "output.txt";
     auto options = options_for(folder);
     options.adopt = true;
@@ -185,7 +185,7 @@ BOOST_AUTO_TEST_CASE(bytes_between_rounds_are_checked_even_after_the_journal_is_
 
 // Regression: the appended message is mistaken for text that the ring wrote during verification.
 BOOST_AUTO_TEST_CASE(an_externally_appended_message_is_detected_whether_or_not_the_ring_is_running) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     must_append(*ledger, must_grant(*ledger, 0).segment, make_round(1));
     std::ofstream{folder.path() / "output.txt", std::ios::app} << text_of(2);
@@ -196,7 +196,7 @@ BOOST_AUTO_TEST_CASE(an_externally_appended_message_is_detected_whether_or_not_t
 }
 
 BOOST_AUTO_TEST_CASE(verify_tolerates_an_undecided_record_while_the_journal_is_trimmed) {
-    const Folder folder;
+    const TestFolder folder;
     static_cast<void>(wait_process(start_process([&] {
         auto holder = must_open(options_for(folder));
         const auto segment = must_grant(*holder, 0).segment;
@@ -227,7 +227,7 @@ BOOST_AUTO_TEST_CASE(verify_tolerates_an_undecided_record_while_the_journal_is_t
 }
 
 BOOST_AUTO_TEST_CASE(verifying_only_the_journal_ignores_older_output) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     const auto segment = fill_below_the_journal(*ledger);
     must_append(*ledger, segment, make_round(5));
@@ -245,7 +245,7 @@ BOOST_AUTO_TEST_CASE(verifying_only_the_journal_ignores_older_output) {
 }
 
 BOOST_AUTO_TEST_CASE(a_message_that_was_written_twice_is_detected) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
     must_append(*ledger, grant.segment, make_round(1));
@@ -258,7 +258,7 @@ BOOST_AUTO_TEST_CASE(a_message_that_was_written_twice_is_detected) {
 }
 
 BOOST_AUTO_TEST_CASE(a_damaged_record_is_detected) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     const auto grant = must_grant(*ledger, 0);
     must_append(*ledger, grant.segment, make_round(1));
@@ -267,7 +267,7 @@ BOOST_AUTO_TEST_CASE(a_damaged_record_is_detected) {
 }
 
 BOOST_AUTO_TEST_CASE(a_checkpoint_with_damaged_sessions_is_detected) {
-    const Folder folder;
+    const TestFolder folder;
     auto ledger = must_open(options_for(folder));
     (void)fill_below_the_journal(*ledger);
     const auto checkpoint = folder.path() / ".anel/checkpoint/4";
@@ -276,7 +276,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_with_damaged_sessions_is_detected) {
 }
 
 BOOST_AUTO_TEST_CASE(a_folder_without_a_ledger_cannot_be_verified) {
-    const Folder folder;
+    const TestFolder folder;
     BOOST_TEST((verify_ledger(folder.path()).error().code == ErrorCode::folder_unusable));
     BOOST_TEST((verify_ledger(folder.path() / "missing").error().code == ErrorCode::folder_unusable));
 }

@@ -83,7 +83,7 @@ public:
     std::atomic<std::size_t> room = 1'000'000;
 
 private:
-    test::Folder folder_;
+    test::TestFolder folder_;
     KeyServers& servers_;
     std::uint64_t id_;
     std::unique_ptr<KeySync> node_;

@@ -2,7 +2,7 @@
 #include <boost/test/unit_test.hpp>
 #include <future>
 
-#include "common/files/fail_points.hpp"
+#include "common/files/io/fail_points.hpp"
 #include "tests/unit/replication/machine.hpp"
 #include "tests/unit/wait_until.hpp"
 

@@ -11,8 +11,8 @@
 
 namespace anel::testing {
 
-using test::Folder;
 using test::make_round;
+using test::TestFolder;
 using test::text_of;
 
 inline constexpr LedgerId id{77};
@@ -77,7 +77,7 @@ struct Machine {
 
     MemoryServer* server;
     OutputRotation rotation;
-    Folder folder;
+    TestFolder folder;
     MemoryLog* log = nullptr;
     std::unique_ptr<LogLedger> ledger;
     SegmentNumber segment;

@@ -7,12 +7,14 @@
 namespace anel::testing {
 namespace {
 
-LedgerId ledger_in(const Folder& folder) { return LocalReplica::id_of(folder.path()).value().value(); }
-Result<std::unique_ptr<LocalReplica>> open_copy(const Folder& folder) {
+LedgerId ledger_in(const TestFolder& folder) { return LocalReplica::id_of(folder.path()).value().value(); }
+Result<std::unique_ptr<LocalReplica>> open_copy(const TestFolder& folder) {
     return LocalReplica::open({.folder = folder.path(), .id = ledger_in(folder), .sync_took = {}, .boot = {}});
 }
-bool may_begin_log(const Folder& folder) { return open_copy(folder).value()->start_of_new_log().value().has_value(); }
-bool is_refused_alone(const Folder& folder, std::string_view reason) {
+bool may_begin_log(const TestFolder& folder) {
+    return open_copy(folder).value()->start_of_new_log().value().has_value();
+}
+bool is_refused_alone(const TestFolder& folder, std::string_view reason) {
     return error_text(FileLedger::open(test::options_for(folder))).find(reason) != std::string::npos;
 }
 
@@ -23,9 +25,9 @@ struct StoppedRing {
         test::must_append(*ledger, test::must_grant(*ledger, 0).segment, make_round(1));
     }
     [[nodiscard]] Result<MigrationReport> move() const { return migrate(old.path(), {first.path(), second.path()}); }
-    Folder old;
-    Folder first;
-    Folder second;
+    TestFolder old;
+    TestFolder first;
+    TestFolder second;
 };
 
 }  // namespace
@@ -38,7 +40,7 @@ BOOST_FIXTURE_TEST_CASE(only_the_first_copy_of_a_migrated_ledger_may_start_the_l
     BOOST_TEST((ledger_in(first) == ledger_in(old)));
     BOOST_TEST(is_refused_alone(old, "was moved by anel migrate"));
     BOOST_TEST(!open_copy(old).has_value());
-    const Folder third;
+    const TestFolder third;
     BOOST_TEST(error_text(migrate(old.path(), {third.path()})).find("was moved") != std::string::npos);
     BOOST_TEST(!may_begin_log(second));
     BOOST_TEST(may_begin_log(first));
@@ -86,7 +88,7 @@ BOOST_FIXTURE_TEST_CASE(a_ring_or_log_started_from_a_backup_gets_a_new_ledger_id
 BOOST_AUTO_TEST_CASE(migrating_a_backup_gives_all_copies_one_new_ledger_id) {
     for (const bool follows : {false, true}) {
         const StoppedRing ring;
-        const Folder copy;
+        const TestFolder copy;
         BOOST_REQUIRE(backup(ring.old.path(), copy.path()).has_value());
         if (follows) BOOST_REQUIRE(open_copy(copy).has_value());
         BOOST_TEST(migrate(copy.path(), {ring.first.path(), ring.second.path()}).value().is_adopted);
@@ -114,7 +116,7 @@ BOOST_AUTO_TEST_CASE(a_failed_migration_leaves_the_source_usable_and_can_be_repe
 }
 
 BOOST_FIXTURE_TEST_CASE(a_migration_cannot_be_completed_with_copies_from_an_earlier_attempt, StoppedRing) {
-    const Folder earlier;
+    const TestFolder earlier;
     {
         const test::ArmedFailPoints armed{"marker.write=error:EIO@5"};  // the one that closes the source
         BOOST_REQUIRE(!migrate(old.path(), {earlier.path()}).has_value());

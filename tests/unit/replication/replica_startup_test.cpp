@@ -96,7 +96,7 @@ BOOST_FIXTURE_TEST_CASE(a_former_replica_can_start_neither_another_log_nor_a_rin
     one.become_holder();
     one.must_write();
     one.stop();
-    const auto may_begin_log = [](const Folder& folder) {
+    const auto may_begin_log = [](const TestFolder& folder) {
         const auto copy = LocalReplica::open({.folder = folder.path(), .id = id, .sync_took = {}, .boot = {}});
         return copy.value()->start_of_new_log().value().has_value();
     };
@@ -104,12 +104,12 @@ BOOST_FIXTURE_TEST_CASE(a_former_replica_can_start_neither_another_log_nor_a_rin
     alone.folder = one.folder.path();
     BOOST_TEST(error_text(FileLedger::open(alone)).find("set ANEL_LEDGER") != std::string::npos);
     BOOST_TEST(!may_begin_log(one.folder));
-    const Folder restored;
+    const TestFolder restored;
     std::filesystem::copy(one.folder.path(), restored.path(), std::filesystem::copy_options::recursive);
     BOOST_TEST(!may_begin_log(restored));
 
     // A backup is the way to a ring of its own.
-    const Folder copy;
+    const TestFolder copy;
     BOOST_REQUIRE(backup(one.folder.path(), copy.path()).has_value());
     alone.folder = copy.path();
     BOOST_REQUIRE(repair({.folder = alone.folder, .mode = RepairMode::adopt, .boot = {}}).has_value());

@@ -77,7 +77,7 @@ struct Ledger {
         BOOST_TEST(difference() == "");
     }
 
-    Folder folder;
+    TestFolder folder;
     std::unique_ptr<FileLedger> node;
     SegmentNumber segment;
     std::uint64_t rounds = 0;
@@ -166,15 +166,15 @@ BOOST_AUTO_TEST_CASE(a_wrong_frame_size_in_the_seek_table_is_reported_as_damage)
         };
         set_text_bytes(0, first_frame_bytes);
         set_text_bytes(1, text.size() - first_frame_bytes);
-        const Folder folder;
+        const TestFolder folder;
         const auto path = folder.path() / archive_name(1);
         std::ofstream{path, std::ios::binary} << packed << as_text(table);
 
-        const Descriptor file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
-        auto reader = ArchiveReader::open(file.get(), archive_name(1), text.size()).value();
+        const auto file = File::open(path).value();
+        auto reader = ArchiveReader::open(file, text.size()).value();
         Bytes got(text.size());
         const bool is_right = first_frame_bytes == 1000;
-        BOOST_TEST((reader.read(file.get(), got, 0).value() == text.size()) == is_right);
+        BOOST_TEST((reader.read(file, got, 0).value() == text.size()) == is_right);
         BOOST_TEST(reader.has_met_damage() == !is_right);
     }
 }
@@ -232,7 +232,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_freezes_during_compression_blocks_no_other_proc
         must_checkpoint(*ledger.node, ledger.rounds);
         BOOST_TEST(ledger.compress().archived == Numbers{2});
         ledger.check_whole();
-        const Folder copy;
+        const TestFolder copy;
         BOOST_TEST(backup(ledger.folder.path(), copy.path()).value().is_intact());
         BOOST_TEST((must_read(copy.path()) == ledger.text));
     };
@@ -255,7 +255,7 @@ BOOST_AUTO_TEST_CASE(repairing_an_archive_does_not_recreate_a_file_that_retentio
         for (int calls = 0;; ++calls) {
             BOOST_TEST_INFO_SCOPE("missing: " << is_missing << ", frozen at call " << calls);
             Ledger ledger{2};
-            const Folder copy;
+            const TestFolder copy;
             BOOST_TEST(backup(ledger.folder.path(), copy.path()).value().is_intact());
             ledger.compress();
             flip(ledger.archive(2), 20);
@@ -361,7 +361,7 @@ BOOST_AUTO_TEST_CASE(verify_detects_an_archive_that_is_truncated_or_has_extra_by
 BOOST_AUTO_TEST_CASE(a_backup_with_archives_can_be_used_to_run_a_ring) {
     Ledger ledger{2};
     ledger.compress();
-    const Folder copy;
+    const TestFolder copy;
     BOOST_TEST(backup(ledger.folder.path(), copy.path()).value().is_intact());
     BOOST_TEST(must_adopt(copy.path()).archives_put_aside.empty());
     BOOST_TEST(content_of(copy.path() / archive_name(1)) == content_of(ledger.archive(1)));

@@ -7,6 +7,7 @@
 #include <set>
 #include <thread>
 
+#include "common/files/io/system_calls.hpp"
 #include "features/backup/backup.hpp"
 #include "features/repair/repair.hpp"
 #include "features/repair/verify/verify.hpp"
@@ -67,7 +68,7 @@ struct RetentionFixture {
         BOOST_TEST(!report.difference, report.difference.value_or(""));
     }
 
-    Folder folder;
+    TestFolder folder;
     std::unique_ptr<FileLedger> ledger = must_open(options_for(folder));
     SegmentNumber segment = must_grant(*ledger, 0).segment;
     std::uint64_t rounds = 0;
@@ -98,7 +99,7 @@ void check_backups(const std::function<std::function<void()>(RetentionFixture&)>
     for (int open = 1; !copies; ++open) {
         BOOST_TEST_INFO_SCOPE("before open " << open);
         RetentionFixture committed;
-        const Folder target;
+        const TestFolder target;
         const auto interfere = prepare(committed);
         int left = open;
         before_open.action = [&] {
@@ -286,7 +287,7 @@ BOOST_FIXTURE_TEST_CASE(no_node_starts_while_the_settings_cannot_be_read, Retent
 
 BOOST_FIXTURE_TEST_CASE(the_size_limit_does_not_delete_files_that_await_compression, RetentionFixture) {
     BOOST_REQUIRE(replace_settings(ledger->folders(), {.retention = {.bytes = 7 * 4096}, .compress = Compress::zstd}));
-    if (!disk_space_at(ledger->folders().data.get()).has_headroom()) return;  // process.retention has a disk of its own
+    if (!disk_space_at(ledger->folders().data).has_headroom()) return;  // process.retention has a disk of its own
     BOOST_TEST((pruned({}).obstacle == Obstacle::compression));
     BOOST_TEST(finished() == (Numbers{1, 2, 3, 4}));
     pruned({.not_compressible = {3, 4}});
@@ -298,12 +299,12 @@ BOOST_FIXTURE_TEST_CASE(an_overdue_rotation_does_not_make_retention_delete_more_
     BOOST_REQUIRE(
         replace_settings(ledger->folders(),
                          {.rotation = {.bytes = 4096}, .retention = {.bytes = 7 * 4096}, .compress = Compress::zstd}));
-    if (!disk_space_at(ledger->folders().data.get()).has_headroom()) return;
+    if (!disk_space_at(ledger->folders().data).has_headroom()) return;
     BOOST_TEST(pruned({}).removed.empty());
 }
 
 BOOST_FIXTURE_TEST_CASE(retention_reports_an_expired_file_that_reappears_but_does_not_delete_it, RetentionFixture) {
-    const Folder saved;
+    const TestFolder saved;
     std::filesystem::copy(folder.path(), saved.path());
     pruned({{.bytes = 3 * 8192}});
     for (const std::uint64_t file : {2U, 1U}) {
@@ -319,7 +320,7 @@ BOOST_FIXTURE_TEST_CASE(retention_reports_an_expired_file_that_reappears_but_doe
 }
 
 BOOST_AUTO_TEST_CASE(retention_does_not_delete_a_file_of_adopted_text_that_reappears) {
-    const Folder folder;
+    const TestFolder folder;
     std::ofstream{folder.path() / output_name} << "adopted\n";
     BOOST_REQUIRE(repair({.folder = folder.path(), .mode = RepairMode::adopt, .boot = {}}));
     const auto ledger = must_open(options_for(folder));
@@ -360,11 +361,11 @@ BOOST_FIXTURE_TEST_CASE(retention_syncs_a_readers_cursor_before_it_deletes_a_fil
     std::optional<Numbers> before_unlink;
     const Intercept watching{before_each([&](const FileCall& call) {
         const auto file = call.kind == FileCall::sync ? status_at(call.fd, "") : std::nullopt;
-        if (file && file->is_regular) synced.push_back(file->inode);
+        if (file && file->is_regular()) synced.push_back(file->inode);
         if (call.kind == FileCall::unlink && !before_unlink) before_unlink = synced;
     })};
     BOOST_REQUIRE(prune(folder.path(), {nearly_nothing}));
-    const auto place = status_at(ledger->folders().anel.get(), "readers/billing")->inode;
+    const auto place = ledger->folders().anel.find("readers/billing")->inode;
     BOOST_TEST(before_unlink.value() == Numbers{place});
 }
 
@@ -373,7 +374,7 @@ BOOST_FIXTURE_TEST_CASE(a_cursor_whose_sync_failed_is_rewritten_before_a_file_is
     const NameUser user{true, std::string(40, 'k')};
     BOOST_REQUIRE(commit_cursor("billing", 0, user) && commit_cursor("billing", 2, user));
     const auto before = content_of(folder.path() / ".anel/readers/billing");
-    const auto place = status_at(ledger->folders().anel.get(), "readers/billing")->inode;
+    const auto place = ledger->folders().anel.find("readers/billing")->inode;
     bool is_dirty = true;
     bool is_stored = false;
     bool has_failed = false;
@@ -395,7 +396,7 @@ BOOST_FIXTURE_TEST_CASE(a_cursor_whose_sync_failed_is_rewritten_before_a_file_is
 // Regression: the second attempt finds the unsynced name from the first attempt, and a power cut then removes it.
 BOOST_FIXTURE_TEST_CASE(a_new_named_reader_is_stored_durably_before_it_gets_a_cursor, RetentionFixture) {
     {
-        const ArmedFailPoints failing{"sync .anel/readers/billing=error:EIO,sync .anel/readers=error:EIO"};
+        const ArmedFailPoints failing{"sync readers=error:EIO"};
         BOOST_TEST(!commit_cursor("billing", 1));
         BOOST_REQUIRE(std::filesystem::exists(folder.path() / ".anel/readers/billing"));
         BOOST_TEST(!commit_cursor("billing", 1));
@@ -479,21 +480,21 @@ BOOST_AUTO_TEST_CASE(the_next_retention_pass_finishes_the_work_of_a_crashed_one)
 }
 
 BOOST_FIXTURE_TEST_CASE(retention_trims_the_manifest_along_with_the_deleted_files, RetentionFixture) {
-    const auto manifest_files = [](const Folder& of) {
-        auto names = list_names(open_folder_to_read(of.path() / ".anel")->data.get(), ".anel").value();
+    const auto manifest_files = [](const TestFolder& of) {
+        auto names = Folder::open(of.path() / ".anel")->names().value();
         std::erase_if(names, [](const auto& name) { return !name.starts_with("manifest"); });
         return std::set(names.begin(), names.end());
     };
     const auto sleeper = must_open(options_for(folder));
     const auto early = cursor_after(3);
-    const auto fifth = read_manifest(ledger->folders().anel.get())->back();
+    const auto fifth = read_manifest(ledger->folders().anel)->back();
     add_up_to(140);
     const auto border = cursor_after(138);
     pruned();
     const std::set<std::string> left{"manifest.66", "manifest.66.first"};
     BOOST_TEST(manifest_files(folder) == left);
 
-    BOOST_REQUIRE(write_manifest_entry(ledger->folders().anel.get(), fifth));
+    BOOST_REQUIRE(write_manifest_entry(ledger->folders().anel, fifth));
     std::ofstream{folder.path() / index_name(5)} << "late";
     BOOST_TEST(sleeper->read({10})->tip.round.value == 140U);
     BOOST_TEST(verify_ledger(folder.path())->removed_files == 69U);
@@ -505,7 +506,7 @@ BOOST_FIXTURE_TEST_CASE(retention_trims_the_manifest_along_with_the_deleted_file
     BOOST_TEST(manifest_files(folder) == left);
     BOOST_TEST(indexed() == Numbers{71});
 
-    const Folder copy;
+    const TestFolder copy;
     BOOST_TEST(backup(folder.path(), copy.path()).value().is_intact());
     BOOST_TEST(repair({.folder = copy.path(), .mode = RepairMode::adopt, .boot = {}}).value().adopted);
     BOOST_TEST(manifest_files(copy) == left);
@@ -538,7 +539,7 @@ BOOST_FIXTURE_TEST_CASE(a_trimmed_manifest_stays_valid_after_a_power_cut, Retent
 }
 
 BOOST_FIXTURE_TEST_CASE(a_backup_stays_valid_if_retention_deletes_files_during_the_copy, RetentionFixture) {
-    const Folder target;
+    const TestFolder target;
     int steps = 0;
     const auto report = backup(folder.path(), target.path(), [&](std::string_view, std::uint64_t, std::uint64_t) {
         if (++steps == 4) pruned();
@@ -565,7 +566,7 @@ BOOST_AUTO_TEST_CASE(a_backup_stays_valid_if_a_rotation_completes_and_retention_
     check_backups([](RetentionFixture& committed) {
         // The folder as it is just before the new file gets its name.
         committed.segment = committed.ledger->rotate(committed.segment, {committed.rounds}, one_day).value();
-        const auto manifest = read_manifest(committed.ledger->folders().anel.get()).value();
+        const auto manifest = read_manifest(committed.ledger->folders().anel).value();
         const auto newest = committed.folder.path() / output_name;
         const auto waiting = committed.folder.path() / waiting_name(manifest.back());
         std::filesystem::rename(newest, waiting);
@@ -582,7 +583,7 @@ BOOST_AUTO_TEST_CASE(a_backup_stays_valid_if_a_rotation_completes_and_retention_
 
 BOOST_FIXTURE_TEST_CASE(a_backup_includes_decided_text_that_the_output_still_lacks, RetentionFixture) {
     BOOST_REQUIRE(ledger->write_record(segment, make_round(11)) && ledger->decide(segment, {11}));
-    const Folder target;
+    const TestFolder target;
     BOOST_TEST(backup(folder.path(), target.path()).value().last_round.value == 11U);
     BOOST_TEST(!verify_ledger(target.path()).value().last_round_pending);
 }
@@ -605,7 +606,7 @@ BOOST_AUTO_TEST_CASE(verify_passes_if_its_newest_file_expires_while_it_runs, *bo
 
 BOOST_FIXTURE_TEST_CASE(an_adoption_adds_nothing_to_an_empty_output_whose_predecessors_were_deleted, RetentionFixture) {
     segment = ledger->rotate(segment, {rounds}, one_day).value();
-    const Folder target;
+    const TestFolder target;
     BOOST_REQUIRE(backup(folder.path(), target.path()));
     for (const auto file : finished()) std::filesystem::remove(target.path() / rotated_name(file));
     RepairOptions options;

@@ -26,7 +26,7 @@ struct CrashingFiles {
     std::string calls;
     test::Intercept intercept{[this](const FileCall& call, const test::SystemCall& make) -> std::int64_t {
         const bool is_sync = call.kind == FileCall::sync;
-        if (is_sync) calls += status_at(call.fd, "").value().is_regular ? "sync, " : "sync folder, ";
+        if (is_sync) calls += status_at(call.fd, "").value().is_regular() ? "sync, " : "sync folder, ";
         if (call.kind == FileCall::rename) calls += fmt::format("{}, ", call.name);
         if (calls_left-- <= 0) return test::fail_with(EIO);
         return is_sync ? 0 : make();

@@ -1,7 +1,7 @@
 // Fuzzes sequences of client requests to a node, and the permission checks on them.
 #include <fmt/format.h>
 
-#include "common/files/bytes.hpp"
+#include "common/files/io/bytes.hpp"
 #include "features/feed/waiting_readers.hpp"
 #include "ring/core/clients/clients.hpp"
 #include "ring/core/token/round_builder.hpp"

@@ -8,7 +8,7 @@
 #include <fstream>
 
 #include "client/src/producer_state.hpp"
-#include "common/files/bytes.hpp"
+#include "common/files/io/bytes.hpp"
 #include "common/protocol/certificate.hpp"
 #include "common/text/lines.hpp"
 #include "features/keys/key_set.hpp"
@@ -16,10 +16,10 @@
 #include "features/settings/settings.hpp"
 #include "ring/core/output_format.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
-#include "ring/ledger/journal/ledger_file.hpp"
-#include "ring/ledger/journal/record.hpp"
 #include "ring/ledger/journal/segment.hpp"
+#include "ring/ledger/ledger_file.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
+#include "ring/ledger/record.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "tests/verification/fuzz/target.hpp"
 

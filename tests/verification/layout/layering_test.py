@@ -18,6 +18,7 @@ from tests.support.harness import BINARIES, REPOSITORY
 CLI, FILES, HASH, HTTP, JSON, OS = FOR_PROGRAMS = [f"common/{name}" for name in ("cli", "files", "hash", "http", "text/json", "os")]
 SYSTEM = [FILES, HASH, OS]
 RING = ["ring/core", *SYSTEM, "ring/ledger"]
+JOURNAL = "ring/ledger/journal"
 FEATURES = "features"
 LAYERS = ["common", "ring", FEATURES, "programs"]  # each may include only itself and those before it
 SUPPORT = "features/command_support"
@@ -27,7 +28,7 @@ BASE = [*RING, "ring/transport", "ring/driver"]
 ALLOWED_INCLUDES = {
     "common": [],
     "common/include": [],
-    CLI: [],
+    CLI: SYSTEM,
     FILES: [HASH],
     HASH: [],
     HTTP: SYSTEM,
@@ -35,7 +36,9 @@ ALLOWED_INCLUDES = {
     OS: [FILES],
     "ring/core": [HASH, JSON],
     "ring/ledger/output": ["ring/core", *SYSTEM],
-    "ring/ledger/journal": ["ring/core", *SYSTEM, "ring/ledger/output"],
+    "ring/ledger/index": ["ring/core", *SYSTEM, "ring/ledger/output", "ring/ledger/record.hpp"],
+    JOURNAL: ["ring/core", *SYSTEM, "ring/ledger/output", "ring/ledger/index", "ring/ledger/record.hpp",
+              "ring/ledger/ledger_file.hpp"],
     "ring/ledger": ["ring/core", *SYSTEM],
     "ring/transport": ["ring/core", "common/os/address.hpp"],
     "ring/driver": ["ring/core", *SYSTEM, "ring/transport/mailbox.hpp"],
@@ -56,6 +59,9 @@ IMPURE_HEADERS = ["zmq*", "fstream", "iostream", "filesystem", "thread", "mutex"
 IMPURE_SYMBOLS = ["zmq_*", "pthread_*", "std::thread::*", "*::now()", "std::random_device::*", "getenv", "rand",
                   "random", "getrandom", "time", "clock_gettime", "gettimeofday", "nanosleep"]
 FILE_SYMBOLS = ["fopen*", "open", "open64", "openat*", "read", "write", "socket"]
+# What lies below the storage API. Headers pass these on, so the check is for the words in a file itself.
+JOURNAL_WORDS = rf"{JOURNAL}/|\bSegment\b"
+DESCRIPTOR_WORDS = r"\b(errno|PermissionScope|Descriptor|system_calls\.hpp)\b"
 
 
 def is_in(path, folder):
@@ -111,6 +117,11 @@ def upward_includes(root):
             for header in headers if (layer(header) or 0) > layer(file)]
 
 
+def files_with(root, words, folders):
+    return [file for file in includes(root) if any(is_in(file, folder) for folder in folders)
+            and re.search(words, re.sub("//.*", "", (root / file).read_text(encoding="utf-8")))]
+
+
 def module_of(path):
     """A feature has up to two modules: its library and its commands. @return None outside of them"""
     found = re.match(f"{FEATURES}/([^/]+(/commands)?)/", path)
@@ -155,6 +166,19 @@ class Layering(unittest.TestCase):
             (root / folder / "code.cpp").write_text("".join(f"#include <{other}/api.hpp>\n" for other in LAYERS))
         self.assertCountEqual(upward_includes(root), [f"{lower}/code.cpp includes {upper}/api.hpp"
                                                       for lower, upper in itertools.combinations(LAYERS, 2)])
+
+    def test_only_repair_uses_the_journal_directly(self):
+        users = files_with(REPOSITORY, JOURNAL_WORDS, [FEATURES, "programs", "client"])
+        self.assertEqual(set(map(module_of, users)), {"repair"})
+
+    def test_features_use_handles_instead_of_descriptors(self):
+        self.assertNotEqual(files_with(REPOSITORY, DESCRIPTOR_WORDS, [FILES]), [])
+        self.assertEqual(files_with(REPOSITORY, DESCRIPTOR_WORDS, [FEATURES]), [])
+
+    def test_the_sample_command_compiles(self):
+        sample = re.search(r"(?s)```cpp\n(.*?)```", (REPOSITORY / FEATURES / "README.md").read_text(encoding="utf-8"))[1]
+        subprocess.run(["g++", "-std=c++20", "-fsyntax-only", "-I.", "-Icommon/include", "-xc++", "-"],
+                       input=sample, cwd=REPOSITORY, text=True, check=True)
 
     def test_the_ring_folder_holds_only_the_ring(self):
         self.assertCountEqual([path.name for path in (REPOSITORY / "ring").iterdir() if path.is_dir()],

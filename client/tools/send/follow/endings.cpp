@@ -25,19 +25,18 @@ constexpr std::chrono::milliseconds last_missing_time{300};
 /// Returns whether any process has the file open for writing, or nothing if that cannot be determined. The check relies
 /// on the kernel refusing a read lease on such a file, so it only works on local file systems.
 std::optional<bool> has_writer(const FollowedFile& file) {
-    const auto& descriptor = file.descriptor;
+    const auto& handle = file.handle;
     constexpr long zfs_magic = 0x2fc12fc1;
     constexpr std::array<long, 7> local{EXT4_SUPER_MAGIC, XFS_SUPER_MAGIC, BTRFS_SUPER_MAGIC,    F2FS_SUPER_MAGIC,
                                         TMPFS_MAGIC,      zfs_magic,       OVERLAYFS_SUPER_MAGIC};
     struct statfs volume{};
-    if (!descriptor || ::fstatfs(descriptor->get(), &volume) != 0 || std::ranges::count(local, volume.f_type) == 0)
+    if (!handle.valid() || ::fstatfs(handle.fd(), &volume) != 0 || std::ranges::count(local, volume.f_type) == 0)
         return std::nullopt;
     // If a writer opens the file while we hold the lease, we receive a signal. The default, SIGIO, would kill the
     // process, so request SIGURG, which is ignored.
-    if (::fcntl(descriptor->get(), F_SETSIG, SIGURG) != 0) return std::nullopt;
-    if (::fcntl(descriptor->get(), F_SETLEASE, F_RDLCK) != 0)
-        return errno == EAGAIN ? std::optional{true} : std::nullopt;
-    ::fcntl(descriptor->get(), F_SETLEASE, F_UNLCK);
+    if (::fcntl(handle.fd(), F_SETSIG, SIGURG) != 0) return std::nullopt;
+    if (::fcntl(handle.fd(), F_SETLEASE, F_RDLCK) != 0) return errno == EAGAIN ? std::optional{true} : std::nullopt;
+    ::fcntl(handle.fd(), F_SETLEASE, F_UNLCK);
     return false;
 }
 
@@ -135,7 +134,7 @@ void Endings::check_listed(FollowedFile& file, bool is_stopping) {
     const auto key = file.key;
     if (!is_sent(file)) return;
     // A file that ends in zeros may be memory-mapped, in which case writes do not update its size or mtime.
-    if (file.descriptor && file.text_bytes == file.file.stamp.bytes)
+    if (file.handle.valid() && file.text_bytes == file.file.stamp.bytes)
         state_.files.set(key, &FileEntry::closed, file.file.stamp);
     if (entry(key).is_archive && entry(key).closed == file.file.stamp) file.reader.reset();
     if (file.reader && files_.is_quiet(file, 10 * quiet_time)) file.reader->release_tail();
@@ -180,7 +179,7 @@ std::optional<std::string> Endings::missing_number(const FollowedFile& file) {
 /// Handles a file that was deleted or moved to another folder.
 void Endings::check_unlisted(FollowedFile& file, bool is_stopping) {
     const auto key = file.key;
-    if (!file.descriptor || files_.has_error(key)) return files_.forget(key);  // check_gone() reports any loss
+    if (!file.handle.valid() || files_.has_error(key)) return files_.forget(key);  // check_gone() reports any loss
     if (!is_sent(file)) return;
     const auto is_written = has_writer(file);
     const bool has_ended = is_written ? !*is_written && file.is_removed() : false;

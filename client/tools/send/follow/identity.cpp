@@ -29,7 +29,7 @@ std::map<FileId, std::uint64_t> identify_files(const LogListing& listing, const 
         const auto first = listed.lower_bound({entry.identity.inode, entry.identity.created_ns, 0});
         const auto last = listed.upper_bound({entry.identity.inode, entry.identity.created_ns, UINT64_MAX});
         if (entry.is_overwritten || first == last) continue;
-        if (const auto open = followed.find(key); open != followed.end() && open->second.descriptor) {
+        if (const auto open = followed.find(key); open != followed.end() && open->second.handle.valid()) {
             pairings.emplace_back(rank_of_open_file, key, open->second.file.id());
             continue;
         }

@@ -26,15 +26,14 @@ constexpr std::size_t tails_max = 8;
 void sync_folder_of(const std::filesystem::path& log) {
     std::error_code error;
     const auto path = std::filesystem::canonical(log, error).parent_path();
-    const Descriptor folder{::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    if (folder.valid()) ::fsync(folder.get());
+    static_cast<void>(File::open_input(path, O_DIRECTORY).and_then(&File::sync));
 }
 
 /// Detects writes to a memory-mapped file, which do not update its size or mtime. Also returns true after a read error,
 /// so that the caller reads the file and reports the error.
-bool has_text_after(int file, std::uint64_t bytes) {
+bool has_text_after(const File& file, std::uint64_t bytes) {
     std::array<char, hole_bytes_min> next{};
-    return ::pread(file, next.data(), next.size(), static_cast<off_t>(bytes)) < 0 || next != decltype(next){};
+    return ::pread(file.fd(), next.data(), next.size(), static_cast<off_t>(bytes)) < 0 || next != decltype(next){};
 }
 
 }  // namespace
@@ -124,7 +123,7 @@ void LogFiles::apply_listing() {
         if (listed.contains(key) || !file.is_listed) continue;
         // If an open file is missing from the listing because of an error, assume that it has not been rotated or
         // deleted.
-        if (file.descriptor && !file.is_removed() && listing_.may_hide(file.file.path)) continue;
+        if (file.handle.valid() && !file.is_removed() && listing_.may_hide(file.file.path)) continue;
         file.is_listed = false;
         file.file.role = Role::other;
         file.changed_at = context_.now();
@@ -196,18 +195,18 @@ void LogFiles::scan_first() {
 // --- opening and closing -------------------------------------------------------------------------
 
 Result<bool> LogFiles::open(FollowedFile& file) {
-    if (file.descriptor) return true;
+    if (file.handle.valid()) return true;
     if (!file.is_listed || (open_count_ >= open_max_ && !close_idlest())) return false;
     auto opened = ANEL_TRY(open_source_file(file.file.path, O_RDONLY | O_NONBLOCK, file.file.link));
     auto found = file.file;
-    if (!opened.valid() || !ANEL_TRY(found.stat(opened.get())) || found.id() != file.file.id()) {
+    if (!opened.valid() || !ANEL_TRY(found.stat(opened)) || found.id() != file.file.id()) {
         needs_scan_ = true;  // the file was renamed or replaced after the listing
         return false;
     }
-    file.descriptor = std::make_shared<Descriptor>(std::move(opened));
+    file.handle = std::move(opened);
     ++open_count_;
-    watches_[file.watch = folders_.watch(file.descriptor->get())] = file.key;
-    const auto examined = file.file.stat(file.descriptor->get()).and_then([&](bool) { return handle_change(file); });
+    watches_[file.watch = folders_.watch(file.handle)] = file.key;
+    const auto examined = file.file.stat(file.handle).and_then([&](bool) { return handle_change(file); });
     // On error, close the file so that the next attempt starts from scratch. If it stayed open, `text_bytes` would be
     // unset and the file would look empty.
     if (!examined) close(file);
@@ -223,7 +222,7 @@ bool LogFiles::close_idlest() {
     };
     for (auto& [key, file] : files_) {
         const bool is_in_use = file.due_at != never && (file.reader || file.search.reader || file.zeros_from);
-        if (!file.descriptor || !file.is_listed || file.is_removed() || is_in_use) continue;
+        if (!file.handle.valid() || !file.is_listed || file.is_removed() || is_in_use) continue;
         if (idlest == nullptr || rank(file) < rank(*idlest)) idlest = &file;
     }
     if (idlest != nullptr) close(*idlest);
@@ -231,14 +230,14 @@ bool LogFiles::close_idlest() {
 }
 
 void LogFiles::close(FollowedFile& file) {
-    if (!file.descriptor) return;
+    if (!file.handle.valid()) return;
     if (file.reader) tails_.emplace_front(file.key, Tail{file.reader->position(), file.reader->tail()});
     if (tails_.size() > tails_max) tails_.pop_back();
     folders_.unwatch(file.watch);
     watches_.erase(file.watch);
     file.reader.reset();
     file.search = {};
-    file.descriptor.reset();
+    file.handle = {};
     --open_count_;
 }
 
@@ -274,17 +273,16 @@ void LogFiles::refresh_all() {
 
 void LogFiles::refresh(FollowedFile& file) {
     const auto stamp = file.file.stamp;
-    if (!file.descriptor) {
+    if (!file.handle.valid()) {
         LogFile found{file.file.path};
         if (!found.stat().value_or(false) || found.identity != file.file.identity || found.stamp == stamp) return;
         file.file.stamp = found.stamp;
         return file.wake();
     }
-    const auto refreshed = file.file.stat(file.descriptor->get()).and_then([&](bool) -> Result<void> {
+    const auto refreshed = file.file.stat(file.handle).and_then([&](bool) -> Result<void> {
         state_.files.set(file.key, &FileEntry::identity, file.file.identity);
         const bool may_be_mapped = file.text_bytes < stamp.bytes && !file.zeros_from;
-        if (file.file.stamp == stamp && !(may_be_mapped && has_text_after(file.descriptor->get(), file.text_bytes)))
-            return {};
+        if (file.file.stamp == stamp && !(may_be_mapped && has_text_after(file.handle, file.text_bytes))) return {};
         file.recheck = file.file.stamp.bytes == stamp.bytes && !may_be_mapped ? Recheck::all : Recheck::first_lines;
         return handle_change(file);
     });
@@ -298,7 +296,7 @@ Result<void> LogFiles::handle_change(FollowedFile& file) {
     file.zeros_from = file.file.stamp.bytes;
     if (!file.reader) {
         // An unsupported compression format is reported later, during the file's turn.
-        const auto archive = UnpackedInput::of_archive(file.descriptor->get(), file.name());
+        const auto archive = UnpackedInput::of_archive(file.handle, file.name());
         if (!archive && archive.error().code != ErrorCode::unsupported) return tl::unexpected{archive.error()};
         const bool is_archive = archive && *archive != nullptr;
         if (is_archive != entry.is_archive && !entry.has_position()) {
@@ -317,7 +315,7 @@ Result<void> LogFiles::measure(FollowedFile& file) {
     const auto& entry = state_.files.at(file.key);
     if (entry.is_overwritten) file.zeros_from.reset();
     if (!file.zeros_from) return {};
-    if (!entry.is_archive && !ANEL_TRY(trim_zeros(file.descriptor->get(), *file.zeros_from, file.name()))) return {};
+    if (!entry.is_archive && !ANEL_TRY(trim_zeros(file.handle, *file.zeros_from))) return {};
     auto bytes = *std::exchange(file.zeros_from, std::nullopt);
     // With -z, the first trailing zero terminates a message, and a short run of further zeros encodes empty messages.
     if (const auto size = file.file.stamp.bytes; options_.split_at_nul && bytes < size)
@@ -388,12 +386,12 @@ FollowedFile* LogFiles::find(std::uint64_t key) {
 
 bool LogFiles::is_present(std::uint64_t key) {
     const auto* file = find(key);
-    return file != nullptr && (file->descriptor ? !file->is_removed() : file->is_listed);
+    return file != nullptr && (file->handle.valid() ? !file->is_removed() : file->is_listed);
 }
 
 FilePhase LogFiles::phase_of(const FollowedFile& file) const {
     const auto& entry = state_.files.at(file.key);
-    if (!file.descriptor) return FilePhase::closed;
+    if (!file.handle.valid()) return FilePhase::closed;
     if (file.zeros_from) return FilePhase::measuring;
     if (file.reader) return FilePhase::reading;
     if (needs_skipping(entry)) return FilePhase::skipping;
@@ -434,7 +432,7 @@ bool LogFiles::is_quiet(const FollowedFile& file, std::chrono::milliseconds time
 }
 
 Result<LineReader> LogFiles::text_of(const FollowedFile& file) const {
-    return LineReader::of_log(file.descriptor, {file.name(), options_.separator()});
+    return LineReader::of_log(file.handle, {file.name(), options_.separator()});
 }
 
 Tail LogFiles::tail_of(std::uint64_t key) {

@@ -70,7 +70,7 @@ struct FollowedFile {
     LogFile file;           ///< its role is `other` if the last scan did not find the file
     std::string series{};   ///< see series_of()
     bool is_listed = true;
-    std::shared_ptr<Descriptor> descriptor{};  ///< null while the file is closed
+    File handle{};  ///< invalid while the file is closed
     int watch = -1;
 
     std::uint64_t text_bytes = 0;               ///< the file size, excluding a plain file's trailing zeros

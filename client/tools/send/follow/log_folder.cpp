@@ -16,7 +16,7 @@
 
 #include "client/src/target_of_links.hpp"
 #include "client/tools/send/follow/log_names.hpp"
-#include "common/files/path_walk.hpp"
+#include "common/files/users/path_walk.hpp"
 
 namespace anel::command {
 namespace {
@@ -28,19 +28,16 @@ std::uint64_t nanoseconds_of(const statx_timestamp& time) {
 /// Only these errors prove that a path does not exist.
 bool means_absent(int error_number) { return error_number == ENOENT || error_number == ENOTDIR; }
 
-bool is_link(int folder, const std::string& name) {
-    struct stat status{};
-    return ::fstatat(folder, name.c_str(), &status, AT_SYMLINK_NOFOLLOW) == 0 && S_ISLNK(status.st_mode);
+bool is_link(const Folder& folder, const std::string& name) {
+    return S_ISLNK(folder.find(name, AT_SYMLINK_NOFOLLOW).value_or(FileStatus{}).mode);
 }
-
-std::string path_of_descriptor(int file) { return fmt::format("/proc/self/fd/{}", file); }
 
 }  // namespace
 
-Result<Descriptor> open_source_file(const std::filesystem::path& path, int flags, const std::filesystem::path& link) {
+Result<File> open_source_file(const std::filesystem::path& path, int flags, const std::filesystem::path& link) {
     PathWalk walk{link.empty() ? path : link};
     if (!link.empty()) walk.go_to_sibling(path.filename());
-    if (walk.error() == ENOENT) return Descriptor{};
+    if (walk.error() == ENOENT) return File{};
     if (walk.error() != 0) return io_failure("read " + path.string(), walk.error());
     if (!walk.may_link_owners_read()) {
         const auto way = link.empty() ? "" : fmt::format(" (through {})", link.string());
@@ -51,15 +48,13 @@ Result<Descriptor> open_source_file(const std::filesystem::path& path, int flags
                 path.string(), walk.link_owners().front().uid, way),
             "remove the link, or make root its owner with chown -h");
     }
-    Descriptor file{::open(path_of_descriptor(walk.file()).c_str(), flags | O_CLOEXEC)};
-    if (!file.valid()) return io_failure("read " + path.string(), errno);
-    return file;
+    return walk.open(path, flags);
 }
 
-Result<bool> LogFile::stat(int descriptor) {
+Result<bool> LogFile::stat(const File& opened) {
     struct statx status{};
-    const bool is_open = descriptor >= 0;
-    if (::statx(is_open ? descriptor : AT_FDCWD, is_open ? "" : path.c_str(), AT_EMPTY_PATH,
+    const bool is_open = opened.valid();
+    if (::statx(is_open ? opened.fd() : AT_FDCWD, is_open ? "" : path.c_str(), AT_EMPTY_PATH,
                 STATX_BASIC_STATS | STATX_BTIME, &status) != 0) {
         if (means_absent(errno)) return false;
         return io_failure("read " + path.string(), errno);
@@ -198,9 +193,10 @@ bool LogFolders::is_state_file(const std::filesystem::path& path) const {
 void LogFolders::list_folder(const std::filesystem::path& folder, const std::vector<Rule>& rules, Role least,
                              LogListing& listing) {
     const auto where = folder.empty() ? "." : folder.string();
-    const Descriptor opened{::open(where.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    if (!opened.valid()) return listing.add_error(folder, errno);
-    const auto names = list_names(opened.get(), where);
+    const auto found = File::open_input(where, O_DIRECTORY);
+    if (!found) return listing.add_error(folder, found.error().error_number);
+    const Folder opened{*found};
+    const auto names = opened.names();
     if (!names) listing.errors.emplace(where, names.error());
     const bool has_links = !PathWalk{where}.link_owners().empty();
     for (const auto& name : names.value_or(std::vector<std::string>{})) {
@@ -208,15 +204,15 @@ void LogFolders::list_folder(const std::filesystem::path& folder, const std::vec
         if (is_state_file(file.path)) continue;
         // Omit symbolic links that we are not allowed to follow. Each file is listed under only one name, so such a
         // link could otherwise displace a name through which we can read the file.
-        Result<Descriptor> allowed;
+        Result<File> allowed;
         for (const auto& rule : rules) {
-            auto found = rule.role_of(name);
-            if (found.first <= file.role) continue;
-            if (found.first >= Role::rotated && (has_links || !rule.link.empty() || is_link(opened.get(), name))) {
+            auto match = rule.role_of(name);
+            if (match.first <= file.role) continue;
+            if (match.first >= Role::rotated && (has_links || !rule.link.empty() || is_link(opened, name))) {
                 allowed = open_source_file(file.path, O_PATH, rule.link);
                 if (!allowed) continue;
             }
-            std::tie(file.role, file.log) = std::move(found);
+            std::tie(file.role, file.log) = std::move(match);
             file.link = rule.link;
         }
         if (!allowed && !file.is_of_log()) listing.errors.emplace(file.path, allowed.error());
@@ -260,8 +256,8 @@ std::vector<std::filesystem::path> LogFolders::take_missed() {
     return std::exchange(missed_, {});
 }
 
-int LogFolders::watch(int file) {
-    return ::inotify_add_watch(watch_.descriptor(), path_of_descriptor(file).c_str(), IN_MODIFY | IN_ATTRIB);
+int LogFolders::watch(const File& file) {
+    return ::inotify_add_watch(watch_.descriptor(), file.stable_path().c_str(), IN_MODIFY | IN_ATTRIB);
 }
 
 void LogFolders::unwatch(int watch) { ::inotify_rm_watch(watch_.descriptor(), watch); }

@@ -13,6 +13,7 @@
 
 #include "client/tools/send/state.hpp"
 #include "common/base/file_watch.hpp"
+#include "common/files/io/folder.hpp"
 
 struct inotify_event;
 
@@ -46,17 +47,17 @@ struct LogFile {
     [[nodiscard]] FileId id() const { return {identity.inode, identity.created_ns, device}; }
     [[nodiscard]] bool is_named() const { return role == Role::matched || role == Role::live; }
     [[nodiscard]] bool is_of_log() const { return role >= Role::rotated; }
-    /// Reads the identity, times and size from `descriptor`, or from `path` if no descriptor is given.
+    /// Reads the identity, times and size from `opened`, or from `path` if that is invalid.
     /// @return false if the file does not exist or is not a regular file
-    [[nodiscard]] Result<bool> stat(int descriptor = -1);
+    [[nodiscard]] Result<bool> stat(const File& opened = {});
 };
 
 /// Opens a file for sending. A symbolic link owned by another user is followed only if that user has permission to read
 /// the target.
 /// @param link  if not empty, the file is looked up in the folder of this link's target
-/// @return an invalid descriptor if the file does not exist
-[[nodiscard]] Result<Descriptor> open_source_file(const std::filesystem::path& path, int flags,
-                                                  const std::filesystem::path& link = {});
+/// @return an invalid handle if the file does not exist
+[[nodiscard]] Result<File> open_source_file(const std::filesystem::path& path, int flags,
+                                            const std::filesystem::path& link = {});
 
 /// Defines the order in which files are first read. The live file comes last.
 [[nodiscard]] bool is_older(const LogFile& one, const LogFile& other);
@@ -83,7 +84,7 @@ public:
     /// Lists the regular files whose role is `least` or higher.
     [[nodiscard]] LogListing list(Role least);
     /// Makes wait() return when this open file is written to. Returns the watch descriptor, or -1 on failure.
-    [[nodiscard]] int watch(int file);
+    [[nodiscard]] int watch(const File& file);
     void unwatch(int watch);
     /// Waits up to `most` for a change notification. Some file systems never send any.
     /// @return the watches whose files were written to since the last call

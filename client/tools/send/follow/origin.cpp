@@ -106,8 +106,8 @@ bool Origins::is_being_sent(std::uint64_t key) {
 /// Reads the first lines of an unread live file to check whether `file` is a copy of it. If so, the live file is read
 /// first instead of last. This may mark `live` as overwritten.
 Result<bool> Origins::probe_live_original(FollowedFile& live, const FollowedFile& file) {
-    if (live.file.role != Role::live || !live.descriptor || live.series != file.series || entry(file.key).is_archive ||
-        live.file.created_ns > file.file.created_ns || live.text_bytes < file.text_bytes)
+    if (live.file.role != Role::live || !live.handle.valid() || live.series != file.series ||
+        entry(file.key).is_archive || live.file.created_ns > file.file.created_ns || live.text_bytes < file.text_bytes)
         return false;
     ANEL_TRY(files_.check_first_lines(live));
     return entry(live.key).fingerprint.agrees_with(entry(file.key).fingerprint);
@@ -193,7 +193,7 @@ Result<std::optional<bool>> Origins::is_prefix_of_original(FollowedFile& file) {
         return search.reader->hash_with(std::string_view{tail.text}.substr(
                    tail.text.size() - (tail.end.bytes - own.bytes))) == tail.end.hash;
     if (const auto* original = files_.find(search.original);
-        !search.original_reader && original != nullptr && original->descriptor)
+        !search.original_reader && original != nullptr && original->handle.valid())
         search.original_reader = ANEL_TRY(files_.text_of(*original));
     if (!search.original_reader) return false;
     auto& other = *search.original_reader;
@@ -396,7 +396,7 @@ Result<bool> Origins::probe_unread_entry(const FollowedFile& file, std::uint64_t
     const bool has_its_name = stem_of(other.name) == stem_of(own.name);
     if (auto* open = files_.find(key)) {
         // Archives are read first, so we may reach an archive while its uncompressed original is still unread.
-        if (!own.is_archive || !open->descriptor || (!open->is_removed() && !has_its_name)) return false;
+        if (!own.is_archive || !open->handle.valid() || (!open->is_removed() && !has_its_name)) return false;
         ANEL_TRY(files_.check_first_lines(*open));
         if (other.identity.created_ns > own.identity.created_ns) return false;
         // An empty file has no fingerprint, but its archive must be empty too.
@@ -446,7 +446,7 @@ Result<void> Origins::refuse_shredded(const FollowedFile& file) {
         return {};
     // 4 KiB of random data contains almost every byte value. A log does not, even if it is full of control characters.
     Bytes first(4096);
-    first.resize(ANEL_TRY(read_at(file.descriptor->get(), first, 0, file.name())));
+    first.resize(ANEL_TRY(file.handle.read(first, 0)));
     std::bitset<256> values;
     for (const auto byte : first) values.set(static_cast<std::size_t>(byte));
     if (values.count() < 250) return {};

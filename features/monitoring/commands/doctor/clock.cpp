@@ -1,7 +1,6 @@
 #include <fmt/format.h>
-#include <sys/stat.h>
 
-#include "common/files/privilege.hpp"
+#include "common/files/io/file.hpp"
 #include "common/os/clock.hpp"
 #include "features/monitoring/commands/doctor/checks.hpp"
 
@@ -14,9 +13,8 @@ constexpr std::int64_t behind_us = 1'000'000;
 
 /// Returns the modification time of output.txt in microseconds since 1970, or nullopt if the file is missing.
 std::optional<std::int64_t> last_written_us(const std::string& folder) {
-    struct stat status{};
-    if (::stat(reachable(folder + "/output.txt").c_str(), &status) != 0) return std::nullopt;
-    return std::int64_t{status.st_mtim.tv_sec} * 1'000'000 + status.st_mtim.tv_nsec / 1000;
+    const auto times = File::open(folder + "/output.txt", O_PATH).and_then(&File::times);
+    return times ? std::optional{times->modified_ns / 1000} : std::nullopt;
 }
 
 }  // namespace

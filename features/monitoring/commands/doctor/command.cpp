@@ -10,8 +10,9 @@
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
-#include "common/files/folder.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/data_folder/folders.hpp"
+#include "common/files/io/folder.hpp"
+#include "common/files/users/privilege.hpp"
 #include "common/text/plural.hpp"
 #include "features/command_support/files_of_root.hpp"
 #include "features/command_support/this_machine.hpp"
@@ -114,6 +115,12 @@ int report(const doctor::Findings& findings, const DoctorOptions& options) {
     return worst == doctor::Level::ok ? exit_success : worst == doctor::Level::warn ? exit_incomplete : exit_fails;
 }
 
+bool is_denied(const std::string& folder) {
+    const auto writable =
+        Folder::open(folder).and_then([](const Folder& data) { return data.check_access(".", W_OK); });
+    return !writable && writable.error().error_number == EACCES;
+}
+
 int run_doctor(const DoctorOptions& options, CheckLedger check_ledger) {
     const auto timeout_ms = timeout_ms_of(options.timeout_s);
     const auto variables = variables_of(options);
@@ -121,14 +128,18 @@ int run_doctor(const DoctorOptions& options, CheckLedger check_ledger) {
     if (!nodes) return fail("doctor", nodes.error().message(), exit_usage);
     const auto* settings = &nodes->front();
     if (!settings->ledger.empty() && !options.file_system && check_ledger == nullptr) return needs_extras;
-    if (!package_nodes_of(settings->data).empty() && ::access(settings->data.c_str(), W_OK) != 0 && errno == EACCES)
+    if (!package_nodes_of(settings->data).empty() && is_denied(settings->data))
         return fail("doctor", fmt::format("{} belongs to the package's user: run sudo anel doctor", settings->data),
                     exit_usage);
+    // These two read the caller's credentials, so they come before we act as the folder's owner.
+    const auto access = status_access(settings->data, options.key_file);
+    const bool has_servers = !settings->ledger.empty() && !options.file_system;
+    const auto of_servers = has_servers ? std::optional{check_ledger(*settings)} : std::nullopt;
     if (const auto entered = enter_data_folder(settings->data); !entered) return fail("doctor", entered.error());
     if (options.file_system) return report({doctor::check_file_system(settings->data)}, options);
     const auto clients = options.nodes.empty() ? std::vector<std::string>{} : client::parse_nodes(options.nodes);
     if (!clients) return fail("doctor", "--nodes: " + clients.error().text, exit_usage);
-    const auto access = status_access(settings->data, options.key_file);
+
     if (!access) return fail("doctor", access.error().message(), exit_usage);
     auto findings = doctor::check_volume(*settings);
     for (auto& one : check_package(*settings)) findings.push_back(std::move(one));
@@ -142,7 +153,7 @@ int run_doctor(const DoctorOptions& options, CheckLedger check_ledger) {
     for (auto& one : doctor::check_network(*nodes, *clients, *access, timeout_ms)) {
         findings.push_back(std::move(one));
     }
-    if (!settings->ledger.empty()) findings.push_back(check_ledger(*settings));
+    if (of_servers) findings.push_back(*of_servers);
     findings.push_back(doctor::check_clock(settings->data));
     return report(findings, options);
 }

@@ -1,7 +1,5 @@
 #include <fmt/format.h>
-#include <sys/stat.h>
 
-#include "common/files/privilege.hpp"
 #include "common/text/plural.hpp"
 #include "features/keys/shared_key_files.hpp"
 #include "features/monitoring/commands/doctor/checks.hpp"
@@ -12,16 +10,16 @@ namespace {
 /// Warns if other users can access a secret key. Group access is allowed for a mounted secret, because root owns that
 /// file and the nodes read it through their group.
 void check_key_permissions(const std::filesystem::path& path, Findings& findings) {
-    struct stat status{};
+    const mode_t mode = find_file(path).value_or(FileStatus{}).mode;
     const bool is_mounted = path == secret_ring_key;
-    if (::stat(reachable(path).c_str(), &status) != 0 || (status.st_mode & (is_mounted ? 0007U : 0077U)) == 0) return;
+    if ((mode & (is_mounted ? 0007U : 0077U)) == 0) return;
     const auto hint = is_mounted ? "mount it with mode 0440 (defaultMode), and the node's group (fsGroup)"
                                  : fmt::format("chmod 600 {}", path.string());
     findings.push_back(
         {Level::warn, "secret key", path.string(),
          fmt::format(
              "it has mode {:04o}, so other users can access it: {}. If they may have read it, replace it (security.md)",
-             status.st_mode & 07777U, hint)});
+             mode & 07777U, hint)});
 }
 
 void check_shared_keys(const Folders& folders, const SharedKeys& keys, Findings& findings) {
@@ -50,14 +48,13 @@ Findings check_secret_key(const std::string& data) {
     check_key_permissions(own, findings);
     check_key_permissions(secret_ring_key, findings);
     const auto shared = read_shared_keys(*folders);
-    std::error_code ignored;
+
     if (!shared) {
         findings.push_back({Level::fail, "client keys", data, shared.error().message()});
     } else if (*shared) {
         check_shared_keys(*folders, **shared, findings);
-    } else if (keys_are_needed(*folders).value_or(false) &&
-               exists(reachable(own.parent_path() / server_public), ignored) &&
-               !exists(reachable(server_secret_path(*folders)), ignored)) {
+    } else if (keys_are_needed(*folders).value_or(false) && find_file(own.parent_path() / server_public) &&
+               !find_file(server_secret_path(*folders))) {
         findings.push_back({Level::fail, "secret key", data,
                             fmt::format(".anel/{} is missing, so a node started now would reject all clients: {}",
                                         server_secret, damaged_key_hint(*folders, server_secret))});

@@ -1,15 +1,13 @@
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/socket.h>
 #include <sys/time.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <tuple>
 
-#include "common/files/privilege.hpp"
+#include "common/files/io/folder.hpp"
 #include "common/os/address.hpp"
 #include "common/text/lines.hpp"
 #include "features/keys/key_files.hpp"
@@ -68,8 +66,8 @@ Finding check_live_node(const std::string& what, const Registration& at, const N
 /// Checks that the expected number of nodes are running on this data folder.
 /// @param expected  the highest ANEL_NODES_EXPECTED among this program and the running nodes
 Finding check_node_count(const Settings& settings, std::size_t running, std::size_t expected) {
-    if (::faccessat(AT_FDCWD, reachable(settings.data + "/.anel/nodes").c_str(), R_OK, AT_EACCESS) != 0 &&
-        errno != ENOENT) {
+    if (const auto nodes = Folder::open(settings.data + "/.anel/nodes");
+        !nodes && nodes.error().error_number != ENOENT) {
         return {Level::warn, "nodes", settings.data,
                 "listing the nodes requires read access to the folder; try anel status"};
     }

@@ -1,21 +1,16 @@
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/stat.h>
-#include <sys/statvfs.h>
-#include <sys/vfs.h>
 
 #include <cerrno>
-#include <cstring>
 
-#include "common/files/durable_file.hpp"
-#include "common/files/folder_errors.hpp"
-#include "common/files/power_cut_risk.hpp"
+#include "common/files/data_folder/folder_errors.hpp"
+#include "common/files/data_folder/power_cut_risk.hpp"
+#include "common/files/io/durable_file.hpp"
 #include "common/text/plural.hpp"
 #include "features/monitoring/commands/doctor/checks.hpp"
-#include "features/reading/opened_ledger.hpp"
 #include "features/repair/verify/verify.hpp"
 #include "features/replication/replica/replica_folder.hpp"
 #include "ring/ledger/check_start.hpp"
+#include "ring/ledger/opened_ledger.hpp"
 #include "ring/ledger/register_files.hpp"
 
 namespace anel::command::doctor {
@@ -30,8 +25,8 @@ constexpr std::uint64_t free_files_min = 16;
 constexpr std::uint64_t free_segments_min = 4;
 
 /// The numbers come from linux/magic.h. The name is only for display; unsupported file systems are rejected elsewhere.
-std::string file_system_named(long magic) {
-    switch (static_cast<std::uint64_t>(magic) & 0xffffffffU) {
+std::string file_system_named(std::uint32_t magic) {
+    switch (magic) {
         case 0xef53: return "ext4";
         case 0x58465342: return "xfs";
         case 0x9123683e: return "btrfs";
@@ -39,39 +34,36 @@ std::string file_system_named(long magic) {
         case 0x794c7630: return "overlayfs";
         case 0x2fc12fc1: return "zfs";
         case 0xf2f52010: return "f2fs";
-        default: return fmt::format("file system {:#x}", static_cast<std::uint64_t>(magic) & 0xffffffffU);
+        default: return fmt::format("file system {:#x}", magic);
     }
 }
 
 Finding kind_of(const std::string& folder, const Folders& folders) {
-    struct statfs system{};
-    struct stat status{};
-    if (::fstatfs(folders.data.get(), &system) != 0 || ::fstat(folders.data.get(), &status) != 0) {
-        return {Level::fail, "volume", folder, fmt::format("cannot be examined: {}", std::strerror(errno))};
-    }
-    const auto kind = file_system_named(static_cast<long>(system.f_type));
-    const auto owner = fmt::format("{}, owner uid {}, mode {:o}", kind, status.st_uid, status.st_mode & 07777U);
+    const auto type = folders.data.file_system_type();
+    const auto status = folders.data.status();
+    if (!type || !status) return {Level::fail, "volume", folder, (type ? status.error() : type.error()).message()};
+    const auto owner =
+        fmt::format("{}, owner uid {}, mode {:o}", file_system_named(*type), status->owner, status->mode & 07777U);
     return {Level::ok, "volume", folder, owner};
 }
 
 Finding free_space_of(const std::string& folder, const Folders& folders, const Settings& settings) {
-    struct statvfs mount{};
-    if (::fstatvfs(folders.data.get(), &mount) != 0) {
-        return {Level::fail, "space", folder, fmt::format("cannot be examined: {}", std::strerror(errno))};
-    }
+    const auto volume = folders.data.volume();
+    if (!volume) return {Level::fail, "space", folder, volume.error().message()};
     // Try an actual allocation, because the user's disk quota may be exhausted even if the disk has free space.
-    if (try_free_space(folders.data.get(), free_bytes_min) == EDQUOT) {
+    if (const auto tried = try_free_space(folders.data, free_bytes_min);
+        !tried && tried.error().error_number == EDQUOT) {
         return {Level::fail, "space", folder, explain(folders, {}, EDQUOT).value().message()};
     }
-    const std::uint64_t bytes = mount.f_bavail * mount.f_frsize;
+    const std::uint64_t bytes = volume->free_bytes;
     const auto free = fmt::format("{} MiB free", bytes / mib);
     if (bytes < free_bytes_min) {
         return {Level::fail, "space", folder, free + ": free some space; a node may refuse to start"};
     }
     // Some file systems, such as btrfs, allocate inodes dynamically and report 0.
-    if (mount.f_files != 0 && mount.f_favail < free_files_min) {
+    if (volume->inodes != 0 && volume->free_inodes < free_files_min) {
         return {Level::fail, "space", folder,
-                fmt::format("only {} can be created; delete some files", plural(mount.f_favail, "more file"))};
+                fmt::format("only {} can be created; delete some files", plural(volume->free_inodes, "more file"))};
     }
     if (bytes < free_segments_min * settings.node.segment_bytes) {
         return {Level::warn, "space", folder,
@@ -83,8 +75,7 @@ Finding free_space_of(const std::string& folder, const Folders& folders, const S
 
 /// Tests the features of the file system that a ledger needs.
 Finding probe_file_system(const std::string& folder, const Folders& folders) {
-    Folders beside{.path = folders.path, .data = {}, .anel = {}, .journal = {}, .checkpoint = {}};
-    beside.anel = Descriptor{::openat(folders.data.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    const Folders beside{.path = folders.path, .data = folders.data, .anel = folders.data};
     if (const auto fit = try_file_system(beside); !fit) {
         return {Level::fail, "file system", folder, fit.error().message()};
     }

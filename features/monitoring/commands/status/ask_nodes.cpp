@@ -9,7 +9,6 @@
 #include "client/src/dealer.hpp"
 #include "common/base/thread_name.hpp"
 #include "common/cli/console.hpp"
-#include "common/files/privilege.hpp"
 #include "common/os/clock.hpp"
 #include "common/protocol/client_protocol.hpp"
 #include "common/reading/cursor.hpp"
@@ -90,7 +89,6 @@ std::optional<client::Key> key_in(const std::filesystem::path& data) {
 
 Result<StatusAccess> status_access(const std::filesystem::path& data, const std::string& key_file) {
     if (key_file.empty()) return StatusAccess{data};
-    const AsCaller caller;
     return client::read_key(key_file).map([&](client::Key key) { return StatusAccess{data, std::move(key)}; });
 }
 

@@ -14,7 +14,7 @@
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/users/privilege.hpp"
 #include "common/os/address.hpp"
 #include "common/protocol/endpoint.hpp"
 #include "common/protocol/limits.hpp"
@@ -260,9 +260,9 @@ bool all_serve(const ChosenRing& ring, const std::vector<NodeAnswer>& answers) {
 }
 
 int run(const StatusOptions& options) {
+    const auto access = status_access(options.data(), options.key_file);
     if (const auto entered = enter_data_folder(options.data()); !entered) return fail("status", entered.error());
     const auto timeout_ms = timeout_ms_of(options.timeout_s);
-    const auto access = status_access(options.data(), options.key_file);
     if (!access) return fail("status", access.error().message(), exit_usage);
     if (options.watch) return watch(options, timeout_ms, *access);
     const auto ring = ring_to_ask(options, timeout_ms);

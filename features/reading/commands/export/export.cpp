@@ -14,7 +14,7 @@
 #include "common/base/file_watch.hpp"
 #include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
-#include "common/files/privilege.hpp"
+#include "common/files/users/privilege.hpp"
 #include "common/reading/named_reader.hpp"
 #include "common/text/plural.hpp"
 #include "features/command_support/moved_folder.hpp"
@@ -39,7 +39,7 @@ public:
     /// Exports the rotated files that were not exported yet, in order. It stops at the first failure.
     ReadResult<void> export_rotated() {
         ANEL_TRY(reader_.refresh());
-        const Changes changes{change_time(reader_.folders().data.get()), change_time(target_.descriptor()),
+        const Changes changes{change_time(reader_.folders().data), change_time(target_.folder()),
                               reader_.manifest().with_round(reader_.last_round().next()).number};
         if (!gate_.opens(changes, std::chrono::steady_clock::now())) return commit_cursor();
         auto done = export_missing();
@@ -133,25 +133,23 @@ private:
     /// is complete.
     [[nodiscard]] bool is_away(std::uint64_t file) {
         if (manifest_.is_trimmed(file) || reader_.output().is_expired(file).value_or(false)) return true;
-        const std::filesystem::path folder{flags_.folder};
+        const auto& data = reader_.folders().data;
         const std::uint64_t bytes = manifest_.after(file).base - manifest_.file(file).base;
-        const auto status = status_at(AT_FDCWD, (folder / rotated_name(file)).c_str());
+        const auto status = data.look_up(rotated_name(file));
         // A copy grows without changing its folder, so keep checking until it is complete.
         const auto unless_complete = [&](bool is_complete) {
             if (!is_complete) gate_.reopen();
             return !is_complete;
         };
-        if (status) return seen_removed_.contains(file) && unless_complete(status->bytes >= bytes);
-        if (errno != ENOENT) return false;  // reading the file will report the error
-        const Descriptor archive{open_at(AT_FDCWD, (folder / archive_name(file)).c_str(), O_RDONLY | O_NONBLOCK)};
-        if (archive.valid()) {
-            const auto is_complete = [&](ArchiveReader reader) { return reader.is_complete(archive.get()); };
+        if (!status) return false;  // reading the file will report the error
+        if (*status) return seen_removed_.contains(file) && unless_complete((*status)->bytes >= bytes);
+        const auto archive = data.open_file(archive_name(file), O_RDONLY | O_NONBLOCK);
+        if (!archive) return false;
+        if (archive->valid()) {
+            const auto is_complete = [&](ArchiveReader reader) { return reader.is_complete(*archive); };
             return seen_removed_.contains(file) &&
-                   unless_complete(ArchiveReader::open(archive.get(), archive_name(file), bytes)
-                                       .and_then(is_complete)
-                                       .value_or(true));
+                   unless_complete(ArchiveReader::open(*archive, bytes).and_then(is_complete).value_or(true));
         }
-        if (errno != ENOENT) return false;
         seen_removed_.insert(file);
         return true;
     }
@@ -244,7 +242,7 @@ int export_rows(const ExportFlags& flags) {
     if (const auto folder = open_folder_to_read(flags.folder); !folder) return fail("export", folder.error());
     warn_if_moved("export", flags.folder);
     FileWatch arrivals;
-    arrivals.add(reachable(flags.folder), IN_CREATE | IN_MOVED_TO);
+    watch_file(arrivals, flags.folder, IN_CREATE | IN_MOVED_TO);
     restrict_umask_to(flags.folder);
     const auto target = ExportFolder::open(flags.target, flags.row_format());
     if (!target) return fail("export", target.error());

@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <functional>
 
-#include "common/base/descriptor.hpp"
+#include "common/files/io/folder.hpp"
 #include "features/reading/commands/rows.hpp"
 
 namespace anel::command {
@@ -21,8 +21,8 @@ public:
     /// @param format  `json`, `parsed_json` or `csv`
     [[nodiscard]] static Result<ExportFolder> open(const std::filesystem::path& path, RowFormat format);
 
-    [[nodiscard]] int descriptor() const { return descriptor_.get(); }
-    [[nodiscard]] std::filesystem::path path_of(std::uint64_t file) const;
+    [[nodiscard]] const Folder& folder() const { return folder_; }
+    [[nodiscard]] std::filesystem::path path_of(std::uint64_t file) const { return folder_.path_of(name_of(file)); }
     [[nodiscard]] bool has(std::uint64_t file) const;
     /// Returns the highest exported file number, or 0.
     /// Fails with `io_failed`.
@@ -38,11 +38,11 @@ public:
     [[nodiscard]] ReadResult<void> add(std::uint64_t file, const RowMaker& rows) const;
 
 private:
-    ExportFolder(std::filesystem::path path, Descriptor descriptor, RowFormat format)
-        : path_{std::move(path)}, descriptor_{std::move(descriptor)}, format_{format} {}
+    ExportFolder(Folder folder, RowFormat format) : folder_{std::move(folder)}, format_{format} {}
 
-    std::filesystem::path path_;
-    Descriptor descriptor_;
+    [[nodiscard]] std::string name_of(std::uint64_t file) const;
+
+    Folder folder_;
     RowFormat format_;
     mutable bool is_swept_ = false;  ///< add() has deleted what earlier exports abandoned
 };

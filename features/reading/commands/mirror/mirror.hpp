@@ -43,7 +43,7 @@ private:
         differs,  ///< the mirrored file differs or is too long
     };
 
-    Mirror(const std::filesystem::path& folder, std::filesystem::path target, Descriptor locked, Warn warn);
+    Mirror(const std::filesystem::path& folder, std::filesystem::path target, Folder locked, Warn warn);
     /// Returns nullopt if the state is missing or damaged. Fails with `unsupported` if a later release wrote it.
     [[nodiscard]] Result<std::optional<State>> load();
     [[nodiscard]] Result<void> save();
@@ -59,11 +59,11 @@ private:
     /// Renames output.txt to its rotated name, or deletes it if the data folder no longer contains that file.
     [[nodiscard]] Result<void> rotate();
     [[nodiscard]] Result<void> remove_before(std::uint64_t oldest);
-    [[nodiscard]] Result<void> sync(const std::string& name);
+    [[nodiscard]] Result<void> sync_output() const;
 
     FolderReader reader_;
     std::filesystem::path path_;
-    Descriptor target_;
+    Folder target_;
     Warn warn_;
     std::optional<State> state_;  ///< unset if the target has no valid state file for this ledger
     std::uint64_t saved_bytes_ = 0;

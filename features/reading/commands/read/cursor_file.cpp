@@ -4,9 +4,9 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "common/files/durable_file.hpp"
-#include "common/files/privilege.hpp"
-#include "common/files/state_lock.hpp"
+#include "common/files/io/durable_file.hpp"
+#include "common/files/io/state_lock.hpp"
+#include "common/files/users/privilege.hpp"
 #include "common/text/lines.hpp"
 #include "common/text/small_file.hpp"
 
@@ -27,17 +27,20 @@ Result<CursorFile> CursorFile::open(std::filesystem::path path) {
     if (!path.has_filename()) return refuse("expected a file name");
     CursorFile file;
     file.path_ = ANEL_TRY(add_target_file(path));
-    const AsCaller caller;
-    auto fd = open_existing(AT_FDCWD, file.path_, O_RDONLY | O_NONBLOCK | O_NOFOLLOW);
-    if (!fd) return refuse(fd.error().message());
-    if (!fd->valid()) return file;
-    file.locked_ = std::move(*fd);
-    const auto own = ANEL_TRY(status_of(file.locked_.get(), path.string()));
-    if (!own.is_regular) return refuse(no_cursor);
-    if (const auto why = lock_state(file.locked_.get(), path, in_use, WithoutLocks::warn)) return refuse(*why);
+    const auto name = file.path_.filename().string();
+    const auto folder = Folder::open_parent_of(file.path_);
+    if (!folder && folder.error().error_number == ENOENT) return file;  // save() reports that
+    const auto opened = folder.and_then(
+        [&](const Folder& parent) { return parent.open_file(name, O_RDONLY | O_NONBLOCK | O_NOFOLLOW); });
+    if (!opened) return refuse(opened.error().message());
+    if (!opened->valid()) return file;
+    file.locked_ = *opened;
+    const auto own = ANEL_TRY(file.locked_.status());
+    if (!own.is_regular()) return refuse(no_cursor);
+    if (const auto why = lock_state(file.locked_, in_use, WithoutLocks::warn)) return refuse(*why);
     // Check that we locked the current file, because another reader may have replaced it since we opened it.
-    if (status_at(AT_FDCWD, path.c_str()).value_or(FileStatus{}).inode != own.inode) return refuse(in_use);
-    const auto saved = read_small_file(file.locked_.get(), "it");
+    if (!folder->find_same(name, own.inode)) return refuse(in_use);
+    const auto saved = file.locked_.read_small();
     if (!saved) return refuse(saved.error().code == ErrorCode::io_failed ? saved.error().message() : no_cursor);
     std::string_view text = *saved;
     if (text.empty()) return file;
@@ -47,14 +50,13 @@ Result<CursorFile> CursorFile::open(std::filesystem::path path) {
 }
 
 Result<void> CursorFile::save(const Cursor& cursor) {
-    const AsCaller caller;
-    const auto folder = ANEL_TRY(open_folder_of(path_));
+    const auto folder = ANEL_TRY(Folder::open_parent_of(path_));
     const auto own_name = path_.filename().string();
-    auto file = ANEL_TRY(NewFile::create(folder.get(), {.kind = own_name, .what = name()}));
+    auto file = ANEL_TRY(NewFile::create(folder, {.kind = own_name}));
     ANEL_TRY(file.append({as_bytes(to_text(cursor) + "\n")}));
     // Lock the new file before it becomes visible under its final name. If two processes both try to create the file,
     // publish() succeeds for only one of them.
-    static_cast<void>(lock_state(file.fd(), path_, in_use, WithoutLocks::warn));
+    static_cast<void>(lock_state(file, in_use, WithoutLocks::warn));
     if (locked_.valid()) ANEL_TRY(file.replace(own_name));
     else if (!ANEL_TRY(file.publish(own_name))) return refuse_cursor_file(path_, in_use);
     locked_ = file.release();

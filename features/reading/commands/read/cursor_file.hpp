@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-#include "common/base/descriptor.hpp"
+#include "common/files/io/file.hpp"
 #include "common/reading/source.hpp"
 
 namespace anel::command {
@@ -23,7 +23,7 @@ public:
 
 private:
     std::filesystem::path path_;
-    Descriptor locked_;  ///< the current file; invalid if it does not exist yet
+    File locked_;  ///< the current file; invalid if it does not exist yet
     std::optional<Cursor> found_;
 };
 

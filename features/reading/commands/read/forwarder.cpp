@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "common/cli/shell_command.hpp"
 #include "common/os/clock.hpp"
-#include "features/reading/commands/read/shell_command.hpp"
 #include "features/reading/commands/read/stopping.hpp"
 
 namespace anel::command {

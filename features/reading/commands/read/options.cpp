@@ -11,13 +11,13 @@
 #include "anel/options.hpp"
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
+#include "common/cli/standard_output.hpp"
 #include "common/os/address.hpp"
 #include "common/reading/named_reader.hpp"
 #include "common/text/lines.hpp"
 #include "features/command_support/this_machine.hpp"
 #include "features/reading/commands/chosen_source.hpp"
 #include "features/reading/commands/commands.hpp"
-#include "features/reading/commands/read/standard_output.hpp"
 #include "features/reading/commands/time_text.hpp"
 
 namespace anel::command {

@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 
 #include "common/base/try.hpp"
+#include "common/cli/standard_output.hpp"
 #include "common/reading/source.hpp"
-#include "features/reading/commands/read/standard_output.hpp"
 
 namespace anel::command {
 

@@ -1,0 +1,250 @@
+#include "common/files/data_folder/folders.hpp"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <fnmatch.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <string>
+#include <vector>
+
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/data_folder/folder_errors.hpp"
+#include "common/files/data_folder/folder_version.hpp"
+#include "common/files/io/durable_file.hpp"
+#include "common/files/io/env.hpp"
+#include "common/files/io/mapped_page.hpp"
+#include "common/files/users/permission_scope.hpp"
+#include "common/files/users/privilege.hpp"
+
+namespace anel {
+namespace {
+
+struct Unfit {
+    long magic;
+    const char* name;
+};
+/// Unsupported file systems. They either do not keep memory-mapped files consistent across mounts, or do not guarantee
+/// durability after fsync. The numbers come from linux/magic.h or the file system's source. virtiofs identifies itself
+/// as fuse, and fakeowner is used by Docker Desktop.
+constexpr Unfit unfit[] = {
+    {0x6969, "nfs"},          {0xff534d42, "cifs"},   {0xfe534d42, "smb2"},      {0x517b, "smb"},
+    {0x65735546, "fuse"},     {0x01021997, "9p"},     {0x6a656a63, "fakeowner"}, {0x00c36400, "ceph"},
+    {0x5346414f, "afs"},      {0x6b414653, "afs"},    {0x564c, "ncp"},           {0x73757245, "coda"},
+    {0x47504653, "gpfs"},     {0x0bd00bd0, "lustre"}, {0x7461636f, "ocfs2"},     {0x01161970, "gfs2"},
+    {0x20030528, "orangefs"}, {0x786f4256, "vboxsf"}, {0xbacbacbc, "vmhgfs"},
+};
+
+/// Returns the name of an unsupported file system type, or null for any other type.
+const char* unfit_name(long magic) {
+    const auto* found = std::ranges::find(unfit, static_cast<long>(magic & 0xffffffffL), &Unfit::magic);
+    return found == std::end(unfit) ? nullptr : found->name;
+}
+
+Result<Folder> open_folder(const Folder& parent, const std::string& name) {
+    return parent.open_folder(name, O_NOFOLLOW);
+}
+
+/// Rejects a ledger file or subfolder that is a mount point. Files cannot move between mounts, so a mounted output.txt
+/// could never be rotated. Also, nodes that mount different parts would see different ledgers.
+///
+/// Symbolic links and special files are rejected too, because they would redirect the node's writes.
+Result<void> check_part(const Folders& folders, const std::filesystem::path& part) {
+    const auto reached = reachable(part);
+    struct statx status{};
+    // The code that opens the file reports any error.
+    if (::statx(AT_FDCWD, reached.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &status) != 0) return {};
+    if ((status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0) {
+        return unusable(fmt::format("{} is a separate mount, but a ledger must be on one mount", part.string()),
+                        fmt::format("mount the whole folder {} instead", folders.path.string()));
+    }
+    if (S_ISREG(status.stx_mode) || S_ISDIR(status.stx_mode)) return {};
+    return unusable(fmt::format("{} is {}, but a ledger may contain only regular files and folders", part.string(),
+                                S_ISLNK(status.stx_mode) ? "a symbolic link" : "a special file"),
+                    "move it away");
+}
+
+/// Lists the entries of a folder that check_part() has to look at, which are all but the regular files on the folder's
+/// own mount. This takes one system call for each entry, which matters with many archives. Errors are ignored, because
+/// the code that opens the folder reports them.
+std::vector<std::string> unusual_names(const std::filesystem::path& folder) {
+    std::vector<std::string> names;
+    DIR* listing = ::opendir(reachable(folder).c_str());
+    if (listing == nullptr) return names;
+    while (const dirent* entry = ::readdir(listing)) {
+        // Skip hidden names. Emacs, for example, creates a hidden symlink while a file is being edited.
+        if (entry->d_name[0] == '.') continue;
+        struct statx status{};
+        if (::statx(::dirfd(listing), entry->d_name, AT_SYMLINK_NOFOLLOW, STATX_TYPE, &status) != 0) continue;
+        if (!S_ISREG(status.stx_mode) || (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)
+            names.emplace_back(entry->d_name);
+    }
+    ::closedir(listing);
+    return names;
+}
+
+/// Checks a file, or a folder with all that it contains.
+Result<void> check_tree(const Folders& folders, const std::filesystem::path& part) {
+    ANEL_TRY(check_part(folders, part));
+    for (const auto& name : unusual_names(part)) ANEL_TRY(check_tree(folders, part / name));
+    return {};
+}
+
+Result<void> check_parts(const Folders& folders) {
+    const PermissionScope scope{folders.data.user()};
+    for (const auto& name : unusual_names(folders.path)) {  // output.txt, or a rotated one such as output.000001.txt
+        if (name == "output.txt" || ::fnmatch("output.[0-9]*.txt?(.zst)", name.c_str(), FNM_EXTMATCH) == 0)
+            ANEL_TRY(check_part(folders, folders.path / name));
+    }
+    return check_tree(folders, folders.path / ledger_folder);
+}
+
+}  // namespace
+
+tl::unexpected<Error> unusable(std::string cause, Hint hint) {
+    return failure(ErrorCode::folder_unusable, std::move(cause), std::move(hint));
+}
+
+bool is_on_share(const std::filesystem::path& path) {
+    const PermissionScope scope{user_for(path)};
+    struct statfs system{};
+    return ::statfs(reachable(path).c_str(), &system) == 0 && unfit_name(static_cast<long>(system.f_type)) != nullptr;
+}
+
+Result<Folders> open_data_folder(const std::filesystem::path& path, std::optional<long> magic, OldLedger old_ledger) {
+    ANEL_TRY(enter_data_folder(path));
+    const std::string name = path.string();
+    Folders folders{.path = path};
+    const auto data = Folder::open(path);
+    if (!data) {
+        switch (data.error().error_number) {
+            case ENOENT:
+                return unusable(fmt::format("data folder {} is missing: create it, or specify another folder", name));
+            case ENOTDIR:
+                return unusable(fmt::format("data folder {} is not a folder", name), "specify a folder instead");
+            case EACCES: return explain(folders, {}, EACCES);
+            default:
+                return unusable(fmt::format("cannot open data folder {}: {}", name, reason_of(data.error())),
+                                "check its path and its disk");
+        }
+    }
+    folders.data = *data;
+    const auto type = data->file_system_type();
+    const auto volume = data->volume();
+    if (!type || !volume) return unusable((type ? volume.error() : type.error()).cause, "check that it is mounted");
+    if (const char* kind = unfit_name(magic.value_or(*type))) {
+        return unusable(
+            fmt::format("data folder {} is on {}, where shared memory mappings and fsync cannot be relied on", name,
+                        kind),
+            "move it to a local file system (with Docker: a named volume)");
+    }
+    if (old_ledger == OldLedger::refuse || !old_format_of(folders)) ANEL_TRY(check_folder_version(folders));
+    if (data->find(mirror_state_name)) {
+        return unusable(
+            fmt::format("{} is the target of anel mirror, not a data folder", name),
+            fmt::format("specify another folder, or stop the mirror and remove {}/{}", name, mirror_state_name));
+    }
+    if (volume->is_read_only) return explain(folders, {}, EROFS);
+    if (const auto writable = data->check_access(".", W_OK | X_OK); !writable)
+        return explain(folders, writable.error(), writable.error().error_number);
+    ANEL_TRY(check_parts(folders));
+    return folders;
+}
+
+Result<Folders> open_folder_to_read(const std::filesystem::path& path) {
+    ANEL_TRY(enter_data_folder(path));
+    auto data = Folder::open(path);
+    if (!data) return unusable(fmt::format("cannot open folder {}: {}", path.string(), reason_of(data.error())));
+    return Folders{.path = path, .data = std::move(*data)};
+}
+
+Result<Folder> make_folder(const Folders& folders, const Folder& parent, const std::string& name) {
+    if (auto added = parent.add_folder(name); !added) {
+        // Return `disk_full` unchanged, so that a running ring can wait for free space instead of exiting.
+        if (added.error().code == ErrorCode::disk_full) return forward_error(added);
+        return explain(folders, added.error(), added.error().error_number);
+    }
+    // Sync even if another node created the folder, because that node may not have synced it yet.
+    ANEL_TRY(parent.sync());
+    auto folder = open_folder(parent, name);
+    if (folder && !folder->valid()) {
+        return modified_externally(fmt::format("the folder {} was removed while it was being opened", name));
+    }
+    return folder;
+}
+
+Result<void> make_inner_folders(Folders& folders, const char* name) {
+    folders.anel = ANEL_TRY(make_folder(folders, folders.data, name));
+    folders.journal = ANEL_TRY(make_folder(folders, folders.anel, "journal"));
+    folders.checkpoint = ANEL_TRY(make_folder(folders, folders.anel, "checkpoint"));
+    return {};
+}
+
+Result<bool> open_inner_folders(Folders& folders) {
+    auto anel = ANEL_TRY(open_folder(folders.data, ledger_folder));
+    if (!anel.valid()) return false;
+    folders.anel = std::move(anel);
+    for (const auto& [into, name] : {std::pair{&folders.journal, "journal"}, {&folders.checkpoint, "checkpoint"}}) {
+        *into = ANEL_TRY(open_folder(folders.anel, name));
+    }
+    return true;
+}
+
+Result<void> void_unfinished_ledger(const Folders& folders) {
+    const auto unfinished = ANEL_TRY(open_folder(folders.data, unfinished_ledger));
+    if (!unfinished.valid()) return {};
+    ANEL_TRY(unfinished.remove("ledger"));
+    return unfinished.sync();
+}
+
+Result<void> try_file_system(const Folders& folders) {
+    const auto lacks = [&](std::string_view what, const Error& error) -> Result<void> {
+        if (error.error_number == ENOSPC || error.error_number == EDQUOT) return {};
+        return unusable(fmt::format("the file system of {} cannot {} ({}), which the ledger needs",
+                                    folders.path.string(), what, reason_of(error)),
+                        "use a local ext4, xfs, btrfs or f2fs file system (with Docker: a named volume)");
+    };
+    auto trial = NewFile::create(folders.anel, {.kind = "probe"});
+    if (const int error = trial ? 0 : trial.error().error_number; !trial) {
+        const bool is_denied = error == EACCES || error == EPERM || error == EROFS;
+        return is_denied ? explain(folders, {}, error) : lacks("make a file", trial.error());
+    }
+    const Bytes zeros(MappedPage::bytes);
+    if (const auto reserved = trial->reserve({0, zeros.size()}); !reserved)
+        return lacks("reserve space (fallocate with FALLOC_FL_KEEP_SIZE)", reserved.error());
+    if (auto written = trial->append({zeros}); !written) {
+        return written.error().code == ErrorCode::disk_full ? Result<void>{} : forward_error(written);
+    }
+    if (const auto synced = trial->sync(); !synced) return lacks("make a file durable (fsync)", synced.error());
+    const std::string name = fmt::format("trial-{:016x}", env().random());
+    if (const auto linked = folders.anel.link(*trial, name); !linked)
+        return lacks("create a hard link (linkat)", linked.error());
+    const auto again = folders.anel.open_file(name, O_RDWR).value_or(File{});
+    folders.anel.try_remove(name);
+    auto left = MappedPage::map(*trial, true);
+    auto right = MappedPage::map(again, false);
+    if (!left || !right) return lacks("create a shared file mapping (MAP_SHARED)", {.cause = std::strerror(ENODEV)});
+    const std::uint64_t pattern = env().random();
+    if (auto stored = left->store(0, pattern); !stored) {
+        return {};  // a full disk makes the test inconclusive
+    }
+    std::array<std::byte, sizeof pattern> read{};
+    auto got = again.read(read, 0);
+    const auto present = trial->identity();
+    const auto named = again.identity();
+    if (!present || !named || !same_file(*present, *named)) {
+        return lacks("identify hard links to the same file", {.cause = std::strerror(ENOTSUP)});
+    }
+    if (right->load(0) != pattern || !got || std::memcmp(read.data(), &pattern, sizeof pattern) != 0) {
+        return lacks("keep shared mappings consistent between processes", {.cause = std::strerror(ENOTSUP)});
+    }
+    return {};
+}
+
+}  // namespace anel
