@@ -57,11 +57,11 @@ class DiskErrors(unittest.TestCase):
             check(self, ring, load)
 
     def test_a_node_exits_if_it_cannot_write_the_output(self):
-        self.failing("output.write=error:EIO", 12, "/output.txt: Input/output error",
+        self.failing("output.write=error:EIO", 12, "aneld: cannot write /.*/output.txt: Input/output error",
                      "Check the data folder with anel doctor, and restart the node")
 
     def test_a_node_exits_if_it_cannot_sync_the_journal(self):
-        self.failing("segment.sync=error:EIO", 10, "aneld: cannot sync ", "/.anel/journal/", "before you restart the node")
+        self.failing("segment.sync=error:EIO", 10, "aneld: cannot sync /.*/.anel/journal/", "before you restart the node")
 
     def written_without_its_client(self, points, code):
         """Node 0 decides a round and fails; nobody sends its message again."""
