@@ -97,7 +97,8 @@ Result<void> complete_output(const LedgerSnapshot& source, const Folders& to) {
 }
 
 Result<void> copy_rest(const LedgerSnapshot& source, const Folders& to) {
-    ANEL_TRY(copy_side_files(source.folders(), to, CopyPurpose::backup, ANEL_TRY(source.end()).sequence));
+    const auto end = ANEL_TRY(source.end());
+    ANEL_TRY(copy_side_files(source.folders(), to, CopyPurpose::backup, end.sequence));
     return source.copy_ledger_file(to);
 }
 

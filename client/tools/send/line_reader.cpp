@@ -258,7 +258,7 @@ Result<bool> LineReader::pass_begun(const SavedBatch& batch, std::uint64_t messa
     const auto bytes = batch.end.bytes - batch.begin;
     if (!ANEL_TRY(pass_bytes(batch.begin)) || !ANEL_TRY(need(bytes))) return false;
     if (hash_with(text_.substr(0, bytes)) != batch.end.hash) return false;
-    return pass_lines(position_.lines + messages);
+    return pass_lines(position_.lines + batch.lines_in(messages, position_.lines));
 }
 
 Result<bool> LineReader::pass_counted(const FileEntry& file) {

@@ -96,7 +96,9 @@ bool SendState::has_batch_of(std::uint64_t key) const {
 std::uint64_t SendState::durable_lines(std::uint64_t key) const {
     const auto& file = files.at(key);
     const bool is_first = !batches.empty() && batches.front().file == key;
-    return file.counted.lines + (is_first ? durable - count : file.begun_messages);
+    const auto before = file.counted.lines;
+    return before + (is_first ? batches.front().lines_in(durable - count, before)
+                              : file.begun.lines_in(file.begun_messages, before));
 }
 
 std::string escaped_for_state(std::string_view text) {
@@ -126,6 +128,9 @@ Result<bool> apply_line(std::string_view line, SendState& state) {
         for (const auto& [key, given] : json.at("files").items()) {
             auto fields = default_file();
             fields.merge_patch(given);
+            // In a state file of version 1.0, these fields override `finished`.
+            if (given.contains("may_precede_lost_files") || given.contains("is_unreadable")) fields["finished"] = false;
+            if (given.contains("is_loss_settled")) fields["finished"] = true;
             if (given.is_null()) state.files.erase(parse_number(key).value_or(0));
             else state.files.change(parse_number(key).value_or(0)) = fields.get<FileEntry>();
         }

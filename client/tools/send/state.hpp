@@ -2,6 +2,7 @@
 // message numbers. Decisions 0047 and 0059 explain the design.
 #pragma once
 
+#include <algorithm>
 #include <bit>
 #include <cstdint>
 #include <deque>
@@ -45,6 +46,12 @@ struct SavedBatch {
     std::uint64_t begin = 0;  ///< the byte offset at which the batch starts, after any skipped zeros
     Prefix end{};
     std::uint64_t messages = 0;
+
+    /// Returns how many lines the first `stored` messages have at least. In a state file of version 1.2, a batch may
+    /// have more messages than lines, and does not say which of them are pieces.
+    [[nodiscard]] std::uint64_t lines_in(std::uint64_t stored, std::uint64_t lines_before) const {
+        return stored - std::min(stored, messages - std::min(messages, end.lines - lines_before));
+    }
     friend bool operator==(const SavedBatch&, const SavedBatch&) = default;
 };
 

@@ -364,7 +364,11 @@ class Journal(WithHistory):
         content = segment.read_bytes()
         segment.write_bytes(flipped(content, content.index(self.acked[last].encode())))
         self.assertIn("cannot be read back", self.complaint())
-        self.assertIn("rebuilt from the output", self.run_ok("repair", self.data))
+        before = files_in(self.data)
+        self.assertIn("would be rebuilt from the output", self.run_ok("repair", "--dry-run", self.data))
+        self.assertIn('"first_step": "repair_records"', self.run_ok("repair", "--dry-run", "--json", self.data))
+        self.assertEqual(files_in(self.data), before)
+        self.assertIn("was rebuilt from the output", self.run_ok("repair", self.data))
         self.assertEqual(files_in(self.data / ".anel/journal")[segment.name], content)
 
     def test_a_stale_segment_copied_from_a_backup_is_refused(self):

@@ -52,6 +52,25 @@ BOOST_AUTO_TEST_CASE(a_state_file_is_refused_if_a_newer_version_has_appended_to_
     BOOST_TEST(file.error().message().find("is newer than this program") != std::string::npos);
 }
 
+BOOST_AUTO_TEST_CASE(pieces_in_a_batch_of_version_1_2_do_not_count_as_lines) {
+    auto state = state_with_batches();
+    state.batches.back().messages = 102;
+    state.settle(630);
+    BOOST_TEST(state.durable_lines(7) == 628U);
+    state.drop_batches();
+    BOOST_TEST(state.durable_lines(7) == 628U);
+}
+
+BOOST_AUTO_TEST_CASE(a_file_that_version_1_0_could_not_read_is_not_finished) {
+    auto state = state_with_batches();
+    state.files.change(7).finished = true;
+    auto line = command::line_of_state(state, {7});
+    line.resize(line.rfind(' '));
+    line.insert(line.find(R"("finished")"), R"("is_unreadable":true,)");
+    BOOST_REQUIRE(command::apply_line(with_checksum(line), state).value());
+    BOOST_TEST(!state.files.at(7).finished);
+}
+
 BOOST_AUTO_TEST_CASE(the_saved_state_counts_the_durable_messages_of_a_partly_stored_batch) {
     auto state = state_with_batches();
     BOOST_TEST(state.saved_count() == 700U);

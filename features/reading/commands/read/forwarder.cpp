@@ -31,7 +31,7 @@ ReadResult<void> Forwarder::add(const Match& match) {
     return {};
 }
 
-milliseconds Forwarder::patience() const {
+milliseconds Forwarder::max_wait() const {
     if (batches_.empty()) return milliseconds::max();
     const auto& batch = batches_.front();
     if (batches_.size() > 1 || !has_capacity(batch, 1)) return {};
@@ -41,7 +41,7 @@ milliseconds Forwarder::patience() const {
 
 ReadResult<void> Forwarder::flush(const Cursor& examined, Flush what) {
     while (!batches_.empty()) {
-        if (what == Flush::what_is_due && patience() > milliseconds{0}) return {};
+        if (what == Flush::what_is_due && max_wait() > milliseconds{0}) return {};
         if (must_stop()) return stopped();
         ANEL_TRY(deliver());
         const Cursor delivered = batches_.front().rows.back().after;

@@ -16,7 +16,7 @@ public:
 
     ReadResult<void> add(const Match& match) override;
     ReadResult<void> flush(const Cursor& examined, Flush what) override;
-    [[nodiscard]] std::chrono::milliseconds patience() const override;
+    [[nodiscard]] std::chrono::milliseconds max_wait() const override;
     ReadResult<void> finish(const Cursor& examined, Sequence /*last*/) override {
         return flush(examined, Flush::everything);
     }

@@ -168,7 +168,7 @@ private:
     ReadResult<void> take_next(Tailer& tailer) {
         if (must_stop()) return stopped();
         const Sequence reached = tailer.cursor().sequence;
-        auto read = tailer.next(std::min(read_slice, sink_->patience()));
+        auto read = tailer.next(std::min(read_slice, sink_->max_wait()));
         if (!read && skip_accepted_loss(options_, read.error(), tailer)) {
             complain(read.error().text);
             read = std::span<const RoundText>{};

@@ -33,7 +33,7 @@ public:
     /// @param examined  every match up to here has been added
     [[nodiscard]] virtual ReadResult<void> flush(const Cursor& examined, Flush what) = 0;
     /// Returns how long the next flush() can wait.
-    [[nodiscard]] virtual std::chrono::milliseconds patience() const { return std::chrono::milliseconds::max(); }
+    [[nodiscard]] virtual std::chrono::milliseconds max_wait() const { return std::chrono::milliseconds::max(); }
     /// Called once the selection is complete, or an open-ended one has been stopped.
     /// @param last  the last message that the sink may show around its matches
     [[nodiscard]] virtual ReadResult<void> finish(const Cursor& examined, Sequence last) = 0;
