@@ -36,7 +36,9 @@ std::vector<po::option> take_verbatim(std::span<const Option> options, std::vect
     for (; end != rest.end() && is_operand(*end); ++end) taken.push_back({"", {*end}});
     for (const auto& option : options) {
         if (is_positional(option) || is_flag(option)) continue;
-        const bool is_empty = is_long(option) && rest[0] == option.name + "=";
+        const bool is_bare =
+            option.is_value_optional && rest[0] == option.name && (rest.size() < 2 || rest[1].starts_with('-'));
+        const bool is_empty = is_bare || (is_long(option) && rest[0] == option.name + "=");
         if (!is_empty && (rest[0] != option.name || rest.size() < 2)) continue;
         taken.push_back({option.name.substr(is_long(option) ? 2 : 0), {is_empty ? "" : rest[1]}});
         end += is_empty ? 1 : 2;

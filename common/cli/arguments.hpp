@@ -57,6 +57,7 @@ struct Option {
     std::string needs{};                  ///< the name of an option that must be given with this one
     std::string heading = "Options";      ///< the section of --help that lists the option
     std::string values{};                 ///< describes the valid values; --help prints it on a line of its own
+    bool is_value_optional = false;       ///< the value is empty if the option comes last, or before another option
 };
 
 enum class Request { run, help };

@@ -63,9 +63,17 @@ std::string shell_word(std::string_view text) {
     return word + "'";
 }
 
-void print_lines(std::string_view lines) {
-    if (::isatty(STDOUT_FILENO) != 1) return fmt::print("{}", lines);
-    while (!lines.empty()) fmt::print("{}\n", printable(take_until('\n', lines)));
+void escape_for_terminal(std::string& lines, std::size_t begin) {
+    static const bool is_terminal = ::isatty(STDOUT_FILENO) == 1;
+    if (!is_terminal) return;
+    const auto exact = lines.substr(begin);
+    lines.resize(begin);
+    for (std::string_view rest = exact; !rest.empty();) lines += printable(take_until('\n', rest)) + '\n';
+}
+
+void print_lines(std::string lines) {
+    escape_for_terminal(lines);
+    fmt::print("{}", lines);
 }
 
 int fail(const char* command, const std::string& text, int exit_code) {

@@ -24,8 +24,10 @@ inline constexpr int exit_usage = 2;
 [[nodiscard]] std::string printable(std::string_view text);
 /// Quotes the text if necessary, so that a shell reads it as one word.
 [[nodiscard]] std::string shell_word(std::string_view text);
-/// Prints lines that may contain a user's text. A terminal gets them as printable() does, and anything else exactly.
-void print_lines(std::string_view lines);
+/// If standard output is a terminal, replaces the lines from offset `begin` on with their printable() form.
+void escape_for_terminal(std::string& lines, std::size_t begin = 0);
+/// Prints lines that may contain a user's text, after escape_for_terminal().
+void print_lines(std::string lines);
 /// Prints "anel COMMAND: text" to standard error, and returns `exit_code`.
 int fail(const char* command, const std::string& text, int exit_code);
 int fail(const char* command, const Error& error, int exit_code);

@@ -78,7 +78,7 @@ Result<FeedRequest> read_read(FieldReader& reader, std::string_view kind, std::u
     if (!text) return reader.wrong("the cursor", cursor_form);
     const auto cursor = parse_cursor(*text);
     if (!cursor) return bad_frame(fmt::format("invalid cursor: must be {}", cursor_form));
-    if (kind == "search") return ANEL_TRY(read_search(reader, *cursor, fields == 11));
+    if (kind == "search") return ANEL_TRY(read_search(reader, *cursor, fields));
     FeedRead read{.cursor = *cursor, .wants_rows = kind == "fetch"};
     if (!read_field(reader, read.bytes)) return reader.wrong("bytes", whole_number);
     if (fields == 3 && !read_field(reader, read.wants_file_starts)) return reader.wrong("files", "0 or 1");
@@ -243,10 +243,10 @@ Result<FeedRequest> decode_feed_request(BytesView frame) {
         return bad_frame(feed_port_error_text);
     if (kind != "find" && kind != "fetch" && kind != "read" && kind != "search" && kind != "commit")
         return bad_frame("unknown request kind; the feed accepts find, fetch, read, search and commit");
-    if (kind == "search" && fields != 9 && fields != 11) {
+    if (kind == "search" && fields != 9 && fields != 11 && fields != 12) {
         return bad_frame(fmt::format(
-            "search must have 9 or 11 fields (cursor, last, grep, exclude, client, exclude_client, ignore_case, "
-            "whole_words, unicode_words, follow, rows), but has {}",
+            "search must have 9, 11 or 12 fields (cursor, last, grep, exclude, client, exclude_client, ignore_case, "
+            "whole_words, unicode_words, follow, rows, where), but has {}",
             fields));
     }
     if (kind == "fetch" && fields != 2) {

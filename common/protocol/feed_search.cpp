@@ -7,6 +7,7 @@
 #include "common/base/try.hpp"
 #include "common/protocol/msgpack/msgpack_writer.hpp"
 #include "common/protocol/msgpack/read_fields.hpp"
+#include "common/reading/field_names.hpp"
 
 namespace anel {
 namespace {
@@ -29,6 +30,23 @@ Result<std::vector<std::string>> read_patterns(FieldReader& reader, std::string_
     return patterns;
 }
 
+Result<FieldConditions> read_conditions(FieldReader& reader) {
+    const auto wrong = [&] {
+        return reader.wrong("where",
+                            fmt::format("an array of up to {} [field, value] pairs", limits::filter_patterns_max));
+    };
+    const auto count = reader.array(0, limits::filter_patterns_max);
+    if (!count) return wrong();
+    FieldConditions conditions;
+    for (auto left = *count; left > 0; --left) {
+        const auto field = reader.array(2, 2) ? reader.text() : std::nullopt;
+        const auto value = field ? reader.text() : std::nullopt;
+        if (!value) return wrong();
+        conditions[std::string{*field}].emplace(*value);
+    }
+    return conditions;
+}
+
 }  // namespace
 
 Result<void> check_filter_limits(const FilterOptions& filter) {
@@ -47,6 +65,11 @@ Result<void> check_filter_limits(const FilterOptions& filter) {
             bytes += pattern.size();
         }
     }
+    for (const auto& [field, values] : filter.conditions) {
+        ANEL_TRY(check_event_field(field));
+        patterns += values.size();
+        for (const auto& value : values) bytes += field.size() + value.size();
+    }
     if (patterns > limits::filter_patterns_max)
         return refuse(fmt::format("{} patterns; the limit is {}", patterns, limits::filter_patterns_max));
     if (bytes > limits::filter_bytes_max)
@@ -56,14 +79,21 @@ Result<void> check_filter_limits(const FilterOptions& filter) {
 
 Bytes encode_search(const FeedSearch& search) {
     const auto& filter = search.filter;
-    return message(feed_protocol_version, "search", to_text(search.cursor), search.last, as_binaries(filter.texts),
-                   as_binaries(filter.excluded_texts), as_binaries(filter.clients),
-                   as_binaries(filter.excluded_clients), std::uint64_t{filter.ignores_case},
-                   std::uint64_t{filter.whole_words}, std::uint64_t{filter.unicode_words},
-                   std::uint64_t{search.follows}, std::uint64_t{search.wants_rows});
+    const auto with = [&](const auto&... where) {
+        return message(feed_protocol_version, "search", to_text(search.cursor), search.last, as_binaries(filter.texts),
+                       as_binaries(filter.excluded_texts), as_binaries(filter.clients),
+                       as_binaries(filter.excluded_clients), std::uint64_t{filter.ignores_case},
+                       std::uint64_t{filter.whole_words}, std::uint64_t{filter.unicode_words},
+                       std::uint64_t{search.follows}, std::uint64_t{search.wants_rows}, where...);
+    };
+    std::vector<std::vector<Binary>> pairs;
+    for (const auto& [field, values] : filter.conditions) {
+        for (const auto& value : values) pairs.push_back({{field}, {value}});
+    }
+    return pairs.empty() ? with() : with(pairs);
 }
 
-Result<FeedSearch> read_search(FieldReader& reader, const Cursor& cursor, bool has_options) {
+Result<FeedSearch> read_search(FieldReader& reader, const Cursor& cursor, std::size_t fields) {
     const auto last = reader.number();
     if (!last) return reader.wrong("last", "a sequence number");
     FeedSearch search{cursor, {*last}, {}};
@@ -75,10 +105,11 @@ Result<FeedSearch> read_search(FieldReader& reader, const Cursor& cursor, bool h
     if (!read_field(reader, filter.ignores_case)) return reader.wrong("ignore_case", "0 or 1");
     if (!read_field(reader, filter.whole_words)) return reader.wrong("whole_words", "0 or 1");
     if (!read_field(reader, filter.unicode_words)) return reader.wrong("unicode_words", "0 or 1");
-    if (has_options) {
+    if (fields >= 11) {
         if (!read_field(reader, search.follows)) return reader.wrong("follow", "0 or 1");
         if (!read_field(reader, search.wants_rows)) return reader.wrong("rows", "0 or 1");
     }
+    if (fields == 12) filter.conditions = ANEL_TRY(read_conditions(reader));
     ANEL_TRY(check_filter_limits(filter));
     return search;
 }

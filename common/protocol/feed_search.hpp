@@ -9,7 +9,7 @@ namespace anel {
 [[nodiscard]] Bytes encode_search(const FeedSearch& search);
 /// Reads and validates the fields that follow the cursor.
 /// Fails with `malformed`.
-/// @param has_options  the request ends with `follow` and `rows`
-[[nodiscard]] Result<FeedSearch> read_search(FieldReader& reader, const Cursor& cursor, bool has_options);
+/// @param fields  9, 11 with `follow` and `rows`, or 12 with `where`
+[[nodiscard]] Result<FeedSearch> read_search(FieldReader& reader, const Cursor& cursor, std::size_t fields);
 
 }  // namespace anel

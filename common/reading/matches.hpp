@@ -1,6 +1,8 @@
 // The filter of a search, and its results.
 #pragma once
 
+#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -8,6 +10,9 @@
 #include "common/reading/round_text.hpp"
 
 namespace anel {
+
+/// For each field, the values of which a JSON event must have one.
+using FieldConditions = std::map<std::string, std::set<std::string, std::less<>>>;
 
 struct FilterOptions {
     /// If not empty, the client id must match one of these shell patterns, in which `*` also matches `/`.
@@ -18,8 +23,12 @@ struct FilterOptions {
     bool whole_words = false;
     bool ignores_case = false;   ///< applies only to the text patterns
     bool unicode_words = false;  ///< for `whole_words`: letters and digits outside ASCII are part of a word too
+    FieldConditions conditions{};
 
     [[nodiscard]] bool names_clients() const { return !clients.empty() || !excluded_clients.empty(); }
+    [[nodiscard]] bool passes_all() const {
+        return !names_clients() && texts.empty() && excluded_texts.empty() && conditions.empty();
+    }
     friend bool operator==(const FilterOptions&, const FilterOptions&) = default;
 };
 

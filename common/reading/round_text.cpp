@@ -116,6 +116,15 @@ const ParsedMessage* MessageParser::next() {
     return &message_;
 }
 
+void MessageParser::skip_to(const char* byte) {
+    for (auto after = rest_; left_ > 1 && rest_.data() < byte; --left_) {
+        skip_message(after);
+        if (after.empty() || after.data() > byte) return;
+        rest_ = after;
+        next_ = next_.next();
+    }
+}
+
 bool MessageParser::is_whole() const {
     return left_ == 0 && !message_.is_malformed_ && (rest_.empty() || rest_ == classic_separator);
 }
@@ -133,16 +142,20 @@ bool MessageParser::parse_jsonl(std::string_view& text) {
     auto& client = message_.client.emplace(ParsedMessage::ClientFields{});
     std::uint64_t sequence = 0;
     std::uint64_t round = 0;
+    const auto take_time = [&] {
+        if (!take_prefix(line, R"(,"time":")")) return line.starts_with(R"(,"container)");
+        client.time = take_until('"', line);
+        return !client.time.empty();
+    };
     const auto take_node_key = [&] {
         message_.has_old_head = !take_prefix(line, R"(,"node":)");
         return !message_.has_old_head || take_prefix(line, R"(,"container":)");
     };
     const bool has_head =
         take_prefix(line, R"({"sequence":)") && take_number(line, sequence) && sequence == next_.value &&
-        take_prefix(line, R"(,"round":)") && take_number(line, round) &&                                              //
-        (take_prefix(line, R"(,"time":")") ? !take_until('"', line).empty() : line.starts_with(R"(,"container)")) &&  //
-        take_node_key() && take_number(line, message_.node.value) &&                                                  //
-        take_prefix(line, R"(,"client)") && take_json_value(line, client_id_, client.client_id) &&                    //
+        take_prefix(line, R"(,"round":)") && take_number(line, round) &&                            //
+        take_time() && take_node_key() && take_number(line, message_.node.value) &&                 //
+        take_prefix(line, R"(,"client)") && take_json_value(line, client_id_, client.client_id) &&  //
         take_prefix(line, R"(,"client_sequence":)") && take_number(line, client.client_sequence.value) &&
         take_prefix(line, R"(,"timestamp":)") && take_number(line, client.timestamp);
     return has_head && parse_payload(line);

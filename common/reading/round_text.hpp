@@ -37,6 +37,7 @@ public:
         std::string_view client_id;
         ClientSequence client_sequence;
         Timestamp timestamp = 0;
+        std::string_view time;  ///< the round's time as the line has it; empty in some lines of formats 1 to 7
     };
     Sequence sequence;
     NodeId node;
@@ -63,6 +64,8 @@ public:
 
     /// Returns the next message, or nullptr if there are no more or the text is malformed.
     [[nodiscard]] const ParsedMessage* next();
+    /// Skips the messages that end before this byte of the text, without parsing them. It never skips the last one.
+    void skip_to(const char* byte);
     /// Returns true if all messages were parsed and no unexpected text remains.
     [[nodiscard]] bool is_whole() const;
 

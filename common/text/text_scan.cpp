@@ -50,6 +50,13 @@ std::size_t find(std::string_view text, const Needle& needle) {
     return found == nullptr ? text.npos : static_cast<std::size_t>(static_cast<const char*>(found) - text.data());
 }
 
+std::size_t find_ascii_escape(std::string_view text) {
+    for (auto at = text.find("\\u00"); at != text.npos && at + 4 < text.size(); at = text.find("\\u00", at + 1)) {
+        if (text[at + 4] >= '2' && text[at + 4] <= '7') return at;
+    }
+    return text.npos;
+}
+
 }  // namespace portable
 
 #if defined(__x86_64__)
@@ -155,16 +162,31 @@ ANEL_AVX2 std::size_t find(std::string_view text, const Needle& needle) {
     }
 }
 
+ANEL_AVX2 std::size_t find_ascii_escape(std::string_view text) {
+    std::size_t at = 0;
+    for (; at + 36 <= text.size(); at += 32) {
+        // Most escapes are of accented letters, and have a digit from 8 to f in this place.
+        const auto is_low = _mm256_cmpgt_epi8(_mm256_set1_epi8('8'), load(text.data() + at + 4));
+        const auto is_escape = _mm256_cmpeq_epi8(load(text.data() + at), _mm256_set1_epi8('\\')) &
+                               _mm256_cmpeq_epi8(load(text.data() + at + 2), _mm256_set1_epi8('0'));
+        if (_mm256_movemask_epi8(is_escape & is_low) == 0) continue;
+        if (const auto found = portable::find_ascii_escape(text.substr(at, 36)); found != text.npos) return at + found;
+    }
+    const auto found = portable::find_ascii_escape(text.substr(at));
+    return found == text.npos ? found : at + found;
+}
+
 #undef ANEL_AVX2
 
-constexpr TextScan scan{escape_quotes, unescape_quotes, find};
+constexpr TextScan scan{escape_quotes, unescape_quotes, find, find_ascii_escape};
 
 }  // namespace avx2
 #endif
 
 }  // namespace
 
-const TextScan portable_text_scan{portable::escape_quotes, portable::unescape_quotes, portable::find};
+const TextScan portable_text_scan{portable::escape_quotes, portable::unescape_quotes, portable::find,
+                                  portable::find_ascii_escape};
 
 const TextScan& text_scan() {
 #if defined(__x86_64__)

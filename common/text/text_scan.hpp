@@ -41,6 +41,8 @@ struct TextScan {
     char* (*unescape_quotes)(std::string_view& text, char* output);
     /// The first position of the needle, or npos.
     std::size_t (*find)(std::string_view text, const Needle& needle);
+    /// The first position of `\u002` to `\u007`, with which the JSON escapes of printable ASCII begin, or npos.
+    std::size_t (*find_ascii_escape)(std::string_view text);
 };
 
 extern const TextScan portable_text_scan;

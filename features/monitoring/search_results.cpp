@@ -8,6 +8,7 @@
 #include "common/http/url.hpp"
 #include "common/os/clock.hpp"
 #include "common/protocol/feed_protocol.hpp"
+#include "common/reading/field_names.hpp"
 #include "common/text/escape.hpp"
 #include "common/text/lines.hpp"
 #include "common/text/utc_time.hpp"
@@ -192,10 +193,13 @@ private:
 Result<PageQuery> parse_page_query(std::string_view query) {
     PageQuery parsed;
     for (const auto& [text, name, value] : parameters_of(query)) {
-        if (!value || !set_parameter(parsed, name, *value)) {
-            return failure(ErrorCode::malformed,
-                           "the query has an invalid parameter; use text, exclude, sender, phrase, whole_words and "
-                           "ignore_case, or a positive number for since, until, before, after and limit");
+        if (value && name == "where") {
+            ANEL_TRY(add_condition(parsed.filter.conditions, *value));
+        } else if (!value || !set_parameter(parsed, name, *value)) {
+            return failure(
+                ErrorCode::malformed,
+                "the query has an invalid parameter; use text, exclude, sender, where, phrase, whole_words and "
+                "ignore_case, or a positive number for since, until, before, after and limit");
         }
     }
     if (parsed.period.is_late(parsed.period.since))

@@ -6,8 +6,9 @@ target_sources(command_streams PRIVATE
   commands/csv_cell.cpp commands/rows.cpp commands/time_text.cpp commands/read/context.cpp commands/read/cursor_file.cpp
   commands/read/filtered_source.cpp commands/read/forwarder.cpp commands/read/match_rows.cpp commands/read/printer.cpp
   commands/read/saved_position.cpp commands/read/searcher.cpp commands/read/short_rows.cpp
-  commands/retrying_source.cpp)
-target_sources(commands PRIVATE commands/chosen_source.cpp commands/export/command.cpp)
+  commands/retrying_source.cpp commands/field_rows.cpp commands/message_fields.cpp commands/read/count_rows.cpp
+  commands/read/field_counter.cpp)
+target_sources(commands PRIVATE commands/chosen_source.cpp commands/export/command.cpp commands/filter_flags.cpp)
 target_sources(anel PRIVATE
   commands/reader.cpp commands/mirror/command.cpp commands/mirror/mirror.cpp commands/read/options.cpp
   commands/read/read.cpp commands/read/report.cpp commands/read/start.cpp)

@@ -1,6 +1,7 @@
 #include "features/search/chunk_search.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/os/clock.hpp"
 
@@ -14,20 +15,30 @@ constexpr int skipped_files_max = 64;
 /// Adds the round's matching messages, grouped into consecutive ranges, until `found` has `bytes_max` bytes. Returns
 /// the last message that was examined.
 Sequence add_matches(MessageFilter& filter, const RoundText& round, MatchList& found, std::size_t bytes_max) {
+    auto& prefilter = filter.prefilter();
+    const char* candidate = prefilter.next(round.text.data());
+    if (candidate >= round.text.data() + round.text.size()) return round.last();
     std::vector<RoundText> parts;
     std::size_t bytes = found.bytes();
     MessageParser parser{round};
-    while (const auto* message = bytes < bytes_max ? parser.next() : nullptr) {
-        if (!filter.passes(*message)) continue;
+    while (bytes < bytes_max) {
+        parser.skip_to(candidate);
+        const auto* message = parser.next();
+        if (message == nullptr) break;
+        const char* end = message->text.data() + message->text.size();
+        if (std::exchange(candidate, prefilter.next(end)) >= end || !filter.passes(*message)) continue;
         if (parts.empty() || parts.back().last().next() != message->sequence)
             parts.push_back({round.round, round.wall_us, round.hash, message->sequence, 0, message->text});
         auto& part = parts.back();
         ++part.count;
-        part.text = {part.text.data(), message->text.data() + message->text.size()};
+        part.text = {part.text.data(), end};
         bytes += message->text.size();
     }
     const bool is_full = bytes >= bytes_max;
-    if (!is_full && !parser.is_whole()) parts = {round};
+    if (!is_full && !parser.is_whole()) {
+        parts = {round};
+        found.has_only_matches = false;
+    }
     for (const auto& part : parts) found.add(part);
     return is_full ? found.parts.back().last() : round.last();
 }
@@ -94,14 +105,15 @@ ReadResult<void> scan_chunk(FolderReader& reader, MessageFilter& filter, const S
     cursor = chunk.scan_from;
     while (cursor.sequence < chunk.end.sequence) {
         const auto batch = ANEL_TRY(reader.read(cursor, scan_bytes));
+        if (batch.rounds.empty()) break;
+        filter.prefilter().start({batch.rounds.front().text.begin(), batch.rounds.back().text.end()});
         for (const auto& whole : batch.rounds) {
             const auto round = whole.front(chunk.end.sequence.value - cursor.sequence.value);
-            const Sequence examined =
-                filter.may_pass(round) ? add_matches(filter, round, found, limits.bytes) : round.last();
+            const Sequence examined = add_matches(filter, round, found, limits.bytes);
             cursor = {cursor.ledger, examined, round.hash};
             if (examined == chunk.end.sequence || found.bytes() >= limits.bytes) return {};
         }
-        if (batch.rounds.empty() || steady_now() >= limits.deadline) break;
+        if (steady_now() >= limits.deadline) break;
     }
     return {};
 }

@@ -26,6 +26,8 @@ public:
     /// The total size of the parts' text.
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
+    bool has_only_matches = true;  ///< false if a part may be a round that cannot be parsed
+
 private:
     std::deque<std::string> texts_;
     std::size_t bytes_ = 0;

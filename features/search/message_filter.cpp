@@ -4,35 +4,17 @@
 
 #include <algorithm>
 
-#include "common/protocol/format.hpp"
+#include "common/reading/field_names.hpp"
+#include "common/text/escape.hpp"
 
 namespace anel {
-namespace {
-
-std::string_view longest_plain_part(std::string_view text) {
-    std::string_view longest;
-    while (!text.empty()) {
-        const auto size = plain_length(text);
-        if (size > longest.size()) longest = text.substr(0, size);
-        text.remove_prefix(std::min(size + 1, text.size()));
-    }
-    return longest;
-}
-
-std::string with_escaped_quotes(std::string_view text) {
-    std::string buffer(2 * text.size() + TextScan::slack_bytes, '\0');
-    return {buffer.data(), text_scan().escape_quotes(text, buffer.data())};
-}
-
-}  // namespace
 
 TextPattern::TextPattern(std::string_view text, const FilterOptions& options)
     : whole_words_{options.whole_words},
       letters_{options.unicode_words ? Letters::unicode : Letters::ascii},
-      folds_unicode_{options.ignores_case && longest_plain_part(text) != text},
-      needle_{folds_unicode_ ? fold_case(text) : std::string{text}, options.ignores_case},
-      verbatim_{longest_plain_part(text), options.ignores_case},
-      in_string_{with_escaped_quotes(verbatim_.text), options.ignores_case} {
+      folds_unicode_{options.ignores_case && plain_length(text) != text.size()},
+      needle_{folds_unicode_ ? fold_case(text) : std::string{text}, options.ignores_case} {
+    prefilter_.require(text, options.ignores_case);
     borders_.assign(2, 0);
     for (std::size_t at = 1; at < needle_.text.size(); ++at)
         borders_.push_back(extended(borders_[at], needle_.text[at]));
@@ -59,16 +41,9 @@ bool TextPattern::any_match(std::string_view text, const auto& stops) const {
     }
 }
 
-bool TextPattern::may_be_in(std::string_view output) const {
-    static const Needle backslash{R"(\\)"};               // an escape in the payload might hide a match
-    static const Needle json_member{json_member_ending};  // in which the payload's backslashes are not doubled
-    if (output.find('\\') == output.npos) return verbatim_.is_in(output);
-    if (!output.starts_with('{')) return verbatim_.is_in(output) || backslash.is_in(output);
-    return json_member.is_in(output) || in_string_.is_in(output) || backslash.is_in(output);
-}
-
-bool TextPattern::is_in(const ParsedMessage& message) const {
-    if (!message.is_base64 && !may_be_in(message.text)) return false;
+bool TextPattern::is_in(const ParsedMessage& message) {
+    prefilter_.start(message.text);
+    if (prefilter_.next(message.text.data()) == message.text.data() + message.text.size()) return false;
     const auto at_first = [](std::size_t, std::size_t) { return true; };
     const auto payload = message.payload().value_or("");
     return any_match(payload, at_first) || any_match(without_json_escapes(payload).value_or(""), at_first);
@@ -86,19 +61,32 @@ void TextPattern::mark(std::string_view payload, std::vector<bool>& is_match) co
 }
 
 MessageFilter::MessageFilter(FilterOptions options) : options_{std::move(options)} {
-    for (const auto& text : options_.texts) texts_.emplace_back(text, options_);
+    for (const auto& text : options_.texts) {
+        texts_.emplace_back(text, options_);
+        prefilter_.require(text, options_.ignores_case);
+    }
     for (const auto& text : options_.excluded_texts) excluded_.emplace_back(text, options_);
+    for (const auto& [field, values] : options_.conditions) {
+        fields_.add(event_path_of(field));
+        prefilter_.require_one_of(values);
+    }
 }
 
 bool MessageFilter::passes(const ParsedMessage& message) {
-    const auto matches = [&](const TextPattern& text) { return text.is_in(message); };
-    return has_client(message) && std::ranges::all_of(texts_, matches) && std::ranges::none_of(excluded_, matches);
+    const auto matches = [&](TextPattern& text) { return text.is_in(message); };
+    return has_client(message) && std::ranges::all_of(texts_, matches) && meets_conditions(message) &&
+           std::ranges::none_of(excluded_, matches);
 }
 
-bool MessageFilter::may_pass(const RoundText& round) const {
-    static const Needle base64{R"(_base64":)"};
-    return std::ranges::all_of(texts_, [&](const auto& text) { return text.may_be_in(round.text); }) ||
-           base64.is_in(round.text);
+bool MessageFilter::meets_conditions(const ParsedMessage& message) {
+    if (fields_.empty()) return true;
+    fields_.read(message.payload().value_or(""));
+    std::size_t field = 0;
+    return std::ranges::all_of(options_.conditions, [&](const auto& condition) {
+        return std::ranges::any_of(fields_.values(field++), [&](const JsonValue& value) {
+            return value.is_scalar() && condition.second.contains(value.text(value_));
+        });
+    });
 }
 
 bool MessageFilter::has_client(const ParsedMessage& message) {
@@ -129,6 +117,10 @@ std::vector<bool> MessageFilter::matches_in(std::string_view payload) const {
 WordQuery MessageFilter::query() const {
     WordQuery query;
     for (const auto& text : options_.texts) query.require_text(text, options_.whole_words);
+    for (const auto& [field, values] : options_.conditions) {
+        // A value has punctuation on both sides, so its words are whole. The index does not decode unpaired surrogates.
+        if (values.size() == 1 && is_utf8(*values.begin())) query.require_text(*values.begin(), true);
+    }
     query.require_one_client(options_.clients);
     return query;
 }

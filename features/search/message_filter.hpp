@@ -1,4 +1,4 @@
-// Filters messages by client id and payload text.
+// Filters messages by client id, payload text and the fields of JSON events.
 #pragma once
 
 #include <optional>
@@ -8,6 +8,8 @@
 
 #include "common/reading/matches.hpp"
 #include "common/text/text_scan.hpp"
+#include "features/search/json_fields.hpp"
+#include "features/search/prefilter.hpp"
 #include "features/search/search_text.hpp"
 #include "features/search/word_index.hpp"
 
@@ -17,10 +19,7 @@ namespace anel {
 class TextPattern {
 public:
     TextPattern(std::string_view text, const FilterOptions& options);
-    [[nodiscard]] bool is_in(const ParsedMessage& message) const;
-    /// A quick test on the encoded text of messages. Returns false only if the pattern cannot occur in them. This does
-    /// not work for base64 payloads.
-    [[nodiscard]] bool may_be_in(std::string_view output) const;
+    [[nodiscard]] bool is_in(const ParsedMessage& message);
     /// Sets `is_match[i]` for each payload byte `i` that is part of a match.
     void mark(std::string_view payload, std::vector<bool>& is_match) const;
 
@@ -35,9 +34,7 @@ private:
     Letters letters_;
     bool folds_unicode_;
     Needle needle_;
-    // The longest run of plain ASCII in the pattern, as it is and as it would appear in a JSON string.
-    Needle verbatim_;
-    Needle in_string_;
+    Prefilter prefilter_;
     std::vector<std::size_t> borders_;  ///< by length: how much of that prefix of the needle is also its proper suffix
 };
 
@@ -45,10 +42,11 @@ private:
 class MessageFilter {
 public:
     explicit MessageFilter(FilterOptions options);
-    [[nodiscard]] bool passes_all() const { return !options_.names_clients() && texts_.empty() && excluded_.empty(); }
+    [[nodiscard]] bool passes_all() const { return options_.passes_all(); }
+    [[nodiscard]] const FilterOptions& options() const { return options_; }
     [[nodiscard]] bool passes(const ParsedMessage& message);
-    /// Returns false if no message in the round can match. This is much faster than parsing the round.
-    [[nodiscard]] bool may_pass(const RoundText& round) const;
+    /// Finds the lines that may pass, which is much faster than parsing them all.
+    [[nodiscard]] Prefilter& prefilter() { return prefilter_; }
     /// Returns a flag for each payload byte that shows whether it is part of a match.
     [[nodiscard]] std::vector<bool> matches_in(std::string_view payload) const;
     /// Returns a query for the word index, listing the words and client ids that a message needs in order to match.
@@ -56,10 +54,14 @@ public:
 
 private:
     [[nodiscard]] bool has_client(const ParsedMessage& message);
+    [[nodiscard]] bool meets_conditions(const ParsedMessage& message);
 
     FilterOptions options_;
     std::vector<TextPattern> texts_;
     std::vector<TextPattern> excluded_;
+    JsonFields fields_;  ///< in the order of the conditions
+    std::string value_;
+    Prefilter prefilter_;
     std::optional<std::string> last_id_;  ///< cached, because consecutive messages usually share a client
     bool last_passed_ = false;
 };

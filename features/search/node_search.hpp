@@ -21,6 +21,7 @@ inline constexpr std::chrono::milliseconds search_step_time{200};
 /// Searches on the calling thread. Not thread-safe.
 class FolderSearch {
 public:
+    explicit FolderSearch(const std::filesystem::path& folder) : reader_{folder} {}
     FolderSearch(const std::filesystem::path& folder, const std::atomic<Round>& known_durable)
         : reader_{folder, known_durable} {}
 

@@ -101,6 +101,16 @@ std::optional<std::string> without_json_escapes(std::string_view payload, std::v
     return text;
 }
 
+void append_json_decoded(std::string& text, std::string_view contents) {
+    for (auto at = contents.find('\\'); at != contents.npos; at = contents.find('\\')) {
+        text += contents.substr(0, at);
+        contents.remove_prefix(at);
+        const auto point = take_escaped_character(contents);
+        append_utf8(text, point ? *point : take_json_escape(contents).value());
+    }
+    text += contents;
+}
+
 std::string fold_case(std::string_view text) {
     const locale_t unicode = unicode_locale();
     auto folded = ascii_lower(text);

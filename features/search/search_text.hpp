@@ -16,6 +16,10 @@ namespace anel {
 [[nodiscard]] std::optional<std::string> without_json_escapes(std::string_view payload,
                                                               std::vector<std::size_t>* origins = nullptr);
 
+/// Decodes the contents of a valid JSON string. An unpaired surrogate becomes three bytes that are not UTF-8, so that
+/// different strings stay different.
+void append_json_decoded(std::string& text, std::string_view contents);
+
 /// Converts text to lowercase for case-insensitive matching, regardless of the user's locale. A letter is left
 /// unchanged if folding would alter its UTF-8 length. This preserves offsets, and keeps non-ASCII letters from becoming
 /// part of an ASCII word.

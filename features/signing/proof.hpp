@@ -1,13 +1,11 @@
 // An inclusion proof for one message, as specified by c2sp.org/tlog-proof. The `extra` field contains the message.
 #pragma once
 
-#include <filesystem>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "features/signing/head.hpp"
+#include "features/signing/head_list.hpp"
 
 namespace anel::signing {
 
@@ -24,19 +22,18 @@ struct Proof {
 };
 
 /// Parses and verifies a proof. Fails with `malformed` if the text is not a proof, or its signature or path is invalid.
-[[nodiscard]] Result<Proof> open_proof(std::string_view text, const PublicKey& key);
+/// @param verified  a head whose signature need not be checked again
+[[nodiscard]] Result<Proof> open_proof(std::string_view text, const PublicKey& key, const Head* verified = nullptr);
+/// Consumes the first of several concatenated proofs.
+[[nodiscard]] std::string_view take_proof_text(std::string_view& proofs);
 
 /// Builds the inclusion proof for one message. This requires hashing the messages around it, from the permanent head
 /// before it to the one after it. If the proof is for a much later head, each further level of the tree needs at most
 /// the messages between two permanent heads, because their frontiers stand in for all others.
 class Prover {
 public:
-    /// Returns nullopt if no head covers the message yet. Fails with `bad_configuration` if the folder cannot be
-    /// listed or a head cannot be read, or with `malformed` if a head is invalid or the tree starts after the message.
-    [[nodiscard]] static Result<std::optional<Prover>> open(const std::filesystem::path& heads, Sequence wanted);
-    /// Uses the given head, which must cover the message.
-    /// Fails with `bad_configuration` if the folder cannot be listed.
-    [[nodiscard]] static Result<Prover> open(const std::filesystem::path& heads, Sequence wanted, const Head& head);
+    /// @param head  must cover the message
+    Prover(HeadList heads, const Head& head, Sequence wanted);
 
     struct Range {
         Sequence first;
@@ -51,14 +48,8 @@ public:
     [[nodiscard]] ReadResult<Proof> finish();
 
 private:
-    /// The paths of the permanent heads, keyed by the size of their trees.
-    using Permanent = std::map<std::uint64_t, std::filesystem::path>;
-    Prover(const Head& head, Permanent permanent, Sequence wanted);
-    /// Returns the largest usable stored tree whose size is between `above` and `below`, both exclusive.
-    [[nodiscard]] std::optional<Tree> stored_between(std::uint64_t above, std::uint64_t below) const;
-
     Proof proof_;
-    Permanent permanent_;
+    HeadList heads_;
     PathFinder finder_;
     Sequence first_;           ///< the first message that is needed
     std::uint64_t asked_ = 0;  ///< the size of the tree at the end of the last range

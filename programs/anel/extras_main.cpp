@@ -18,7 +18,8 @@ int main(int argc, char** argv) {
     const auto accepted = anel::accept_caller("anel", "anel-extras", anel::version_text());
     if (!accepted) return fail(argc > 1 ? argv[1] : "", accepted.error());
     const auto run_export = [](const ExportFlags& flags) {
-        return flags.heads ? export_excerpt(flags) : export_rows(flags);
+        if (!flags.heads) return export_rows(flags);
+        return flags.csv || flags.filter.is_given() ? export_report(flags) : export_excerpt(flags);
     };
     std::vector<Command> commands{gateway_command(find_nodes, run_gateway),
                                   send_command(find_nodes, send_resuming),

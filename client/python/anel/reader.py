@@ -23,7 +23,7 @@ from .options import check_process, checked_timeout, parse_nodes
 from .outage import OutageWarning
 from .outcome import Error
 from .resolver import Resolver
-from .tailer import Asker, Patterns, Start, Tailer, filter_fields
+from .tailer import Asker, Conditions, Patterns, Start, Tailer, filter_fields
 
 LOOK_UP_PAUSE = 0.01  # s, between two checks whether a name has been looked up
 COMMIT_INTERVAL = 0.2  # s, between two commits of a named reader
@@ -114,7 +114,7 @@ class ReaderShell:
     def __init__(self, feeds: str | Iterable[str], *, start: Start | None = None, key_file: KeyFile | None = None,
                  name: str | None = None, grep: Patterns = (), exclude: Patterns = (), client: Patterns = (),
                  exclude_client: Patterns = (), ignore_case: bool = False, whole_words: bool = False,
-                 follow: bool = True) -> None:
+                 follow: bool = True, where: Conditions | None = None) -> None:
         """Creates a reader, which connects on the first read.
 
         feeds: the "host:port" of each node's ANEL_FEED_PORT, in the same syntax as a client's nodes.
@@ -130,12 +130,15 @@ class ReaderShell:
         client, exclude_client: an id such as "orders", which covers those below it, a shell pattern, or a list of them.
             The sender must match one of `client`, and none of `exclude_client`. In the `classic` format, reading raises
             Unreadable.
+        where: selects JSON events, like `anel read --where`. In {"actor.id": "u123", "type": ["order", "refund"]}, every
+            field must have its value, or one of those in its list.
         follow: if false, the reader stops where the log ended when it connected, instead of waiting for new messages.
 
-        Raises ValueError if a pattern is empty, or if there are more than 32 patterns or 4,096 bytes of them.
+        Raises ValueError if a pattern is empty, or if there are more than 32 patterns and values or 4,096 bytes of them.
         """
         addresses = parse_nodes(feeds)
-        only = filter_fields(ignore_case, whole_words, grep=grep, exclude=exclude, client=client, exclude_client=exclude_client)
+        only = filter_fields(ignore_case, whole_words, where, grep=grep, exclude=exclude, client=client,
+                             exclude_client=exclude_client)
         self._tailer = Tailer(addresses, "oldest" if start is None else start, only, follow=follow, is_named=name is not None)
         is_absolute = isinstance(start, (int, str)) and start != "end"
         self._name = None if name is None else Name(addresses, name, follows=is_absolute)

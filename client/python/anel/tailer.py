@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import math
 import re
 import secrets
@@ -10,7 +11,7 @@ from contextlib import suppress
 from datetime import datetime, timedelta, timezone
 from itertools import islice, repeat
 from operator import itemgetter
-from typing import Any, Iterable, NamedTuple, Protocol, Union
+from typing import Any, Collection, Iterable, Mapping, NamedTuple, Protocol, Union
 
 import msgpack
 
@@ -24,6 +25,8 @@ from .wire import unpack
 
 Start = Union[str, int, datetime]  # "oldest", "end", a cursor, a sequence number or a time
 Patterns = Union[str, bytes, Iterable[Union[str, bytes]]]  # one pattern, or several
+Value = Union[str, bytes, int, float, None]
+Conditions = Mapping[str, Union[Value, Collection[Value]]]  # for each field, one value or several
 
 VERSION = 1
 HEARTBEAT = 1.0  # seconds; a live node responds within this time
@@ -34,11 +37,19 @@ BATCH_BYTES = 1024 * 1024  # a node starts with less; parsing more at once would
 PATTERNS_MAX, PATTERN_BYTES_MAX = 32, 4096
 FINAL = ("malformed", "other_ledger", "other_history", "name_refused", "needs_key", "removed", "damaged")
 
+_EVENT_FIELD = re.compile(r"(@@|(?!@))[^.]+(\.[^.]+)*")
 _ENDLESS = 2**63 - 1  # the last sequence of a search
 _HEADER_BYTES = 128  # enough for the fields that precede the rows of a response
 _EPOCH = datetime.fromtimestamp(0, timezone.utc)
 _MICROSECOND = timedelta(microseconds=1)
 _CURSOR = re.compile(r"([0-9a-f]{16}|):([0-9]{1,18}):([0-9a-f]{16}|)")
+
+
+class Filter(NamedTuple):
+    """The fields of a `search` request that select messages."""
+
+    before_options: list[Any]
+    after_options: list[Any]  # empty without conditions, which a node of version 2.0 refuses
 
 
 class NewerFormat(ValueError):
@@ -63,15 +74,39 @@ class Cursor(NamedTuple):
         return f"{self.ledger}:{self.sequence}:{self.hash}"
 
 
-def filter_fields(ignore_case: bool, whole_words: bool, **lists: Patterns) -> list[Any] | None:
+def filter_fields(ignore_case: bool, whole_words: bool, where: Conditions | None, **lists: Patterns) -> Filter | None:
     """Returns the filter of a `search` request, or None without patterns. Raises TypeError or ValueError if it is invalid."""
     checked = {name: _patterns(name, given) for name, given in lists.items()}
-    sizes = [len(pattern) for one in checked.values() for pattern in one]
+    pairs = _conditions({} if where is None else where)
+    sizes = [len(pattern) for one in checked.values() for pattern in one] + [len(field + value) for field, value in pairs]
     if len(sizes) > PATTERNS_MAX or sum(sizes) > PATTERN_BYTES_MAX:
         raise ValueError(f"the filter is too large; the limit is {PATTERNS_MAX} patterns and {PATTERN_BYTES_MAX} bytes in total")
     if (ignore_case or whole_words) and not checked["grep"] + checked["exclude"]:
         raise ValueError(f"{'ignore_case' if ignore_case else 'whole_words'} requires grep or exclude")
-    return [*checked.values(), *(int(bool(flag)) for flag in (ignore_case, whole_words, whole_words))] if sizes else None
+    flags = [int(bool(flag)) for flag in (ignore_case, whole_words, whole_words)]
+    return Filter([*checked.values(), *flags], [pairs] if pairs else []) if sizes else None
+
+
+def _conditions(where: Any) -> list[tuple[bytes, bytes]]:
+    if not isinstance(where, Mapping):
+        raise TypeError(f"where is {where!r}; it must be a dict such as {{'actor.id': 'u123'}}")
+    pairs = []
+    for field, given in where.items():
+        if not isinstance(field, str) or not _EVENT_FIELD.fullmatch(field):
+            raise ValueError(f"where has the field {field!r}; it must be an event's field, such as 'actor.id', "
+                             "or '@@timestamp' for the key '@timestamp'")
+        values = list(given) if isinstance(given, (list, tuple, set, frozenset)) else [given]
+        if not values:
+            raise ValueError(f"where has no value for {field!r}")
+        if not all(one is None or isinstance(one, (str, bytes, int, float)) for one in values):
+            raise TypeError(f"where has {given!r} for {field!r}; a value is a string, a number, a bool or None")
+        texts = [one if isinstance(one, (str, bytes)) else json.dumps(one) for one in values]
+        pairs += [(_bytes_of(field), _bytes_of(text)) for text in texts]
+    return pairs
+
+
+def _bytes_of(text: str | bytes) -> bytes:
+    return text.encode(errors="surrogateescape") if isinstance(text, str) else text
 
 
 def _patterns(name: str, given: Any) -> list[bytes]:
@@ -80,13 +115,13 @@ def _patterns(name: str, given: Any) -> list[bytes]:
         raise TypeError(f"{name} is {given!r}; it must be a str or bytes, or a list of them")
     if not all(several):
         raise ValueError(f"{name} must not contain an empty pattern")
-    return [one.encode(errors="surrogateescape") if isinstance(one, str) else one for one in several]
+    return list(map(_bytes_of, several))
 
 
 class Position:
     """Tracks a reader's position. It looks up the starting cursor, has a node verify it, and reads from there."""
 
-    def __init__(self, start: Start, only: list[Any] | None = None, *, follow: bool = True, is_named: bool = False) -> None:
+    def __init__(self, start: Start, only: Filter | None = None, *, follow: bool = True, is_named: bool = False) -> None:
         """Raises ValueError or TypeError if `start` is invalid."""
         self.only = only  # from filter_fields()
         self.follow = follow
@@ -137,7 +172,8 @@ class Position:
         if not self._knows_format or self._removed:
             return [VERSION, "find", (self._since - _EPOCH) // _MICROSECOND if self._since else 0, 0, 0]
         if self.only and self.begun:
-            return [VERSION, "search", str(self._cursor), self.stop_after or _ENDLESS, *self.only, int(self._follows), 1]
+            return [VERSION, "search", str(self._cursor), self.stop_after or _ENDLESS, *self.only.before_options,
+                    int(self._follows), 1, *self.only.after_options]
         return [VERSION, "fetch", str(self._cursor), BATCH_BYTES if self.begun else 0]
 
     def take(self, answer: Any) -> bool:
@@ -407,7 +443,7 @@ class Asker:
 class Tailer(Asker):
     """Fetches messages from the feeds."""
 
-    def __init__(self, feeds: list[Address], start: Start, only: list[Any] | None = None, *, follow: bool = True,
+    def __init__(self, feeds: list[Address], start: Start, only: Filter | None = None, *, follow: bool = True,
                  is_named: bool = False) -> None:
         self.position = Position(start, only, follow=follow, is_named=is_named)
         super().__init__(feeds, self.position)

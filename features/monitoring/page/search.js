@@ -17,7 +17,7 @@ const INVISIBLE = /([\0-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2
 // Unicode reserves these for a program's own use. They stand for symbols that are not part of the message.
 const [ELLIPSIS, LINE_BREAK, CONTINUED] = "\ufdd0\ufdd1\ufdd2";
 const SYMBOLS = { [ELLIPSIS]: "…", [LINE_BREAK]: "\\n", [CONTINUED]: "│ ", "\r": "\\r", "\ufffd": "\ufffd" };
-const TEXTS = ["text", "exclude", "sender"];
+const TEXTS = ["text", "exclude", "sender", "where"];
 const OPTIONS = ["phrase", "whole_words", "ignore_case"];
 const DEFAULT_TIMES = { since: "00:00", until: "23:59" };
 
@@ -92,13 +92,17 @@ function readLink() {
   if (!/^\d{0,15}$/.test(sequence)) throw new Error('the link has an invalid "sequence"; use a number such as 42');
   return [query, Number(sequence)];
 }
+/// Splits `name=José Silva type=refund` before each word that has an equals sign. Quotes keep a condition together.
+const conditionsIn = (where = "") =>
+  (where.match(/[^\s=]+="[^"]*"(?=\s|$)|\S.*?(?=\s+[^\s=]+=|$)/g) ?? []).map((one) => one.replace(/^([^=]+=)"([^"]*)"$/, "$1$2"));
 /// Says what a search looks for, such as ` with “a” and “b”, matching case`.
-function describe({ text, exclude, sender, since, until, phrase, whole_words, ignore_case }) {
+function describe({ text, exclude, sender, where, since, until, phrase, whole_words, ignore_case }) {
   const time = (us) => localMinute(new Date(Number(BigInt(us) / 1000n))).replace("T", " ");
   return [
     text && (phrase ? ` with the phrase “${text}”` : ` with “${text.replaceAll(" ", "” and “")}”`),
     exclude && ` without “${exclude.replaceAll(" ", "” or “")}”`,
     (text || exclude) && ` ${whole_words ? "as whole words, " : ""}${ignore_case ? "ignoring" : "matching"} case`,
+    where && ` where ${conditionsIn(where).map((one) => `“${one.replace("=", "” is “")}”`).join(", ")}`,
     sender && ` sent by “${sender}”`,
     since && ` from ${time(since)}`,
     until && ` up to ${time(until)}`,
@@ -107,9 +111,11 @@ function describe({ text, exclude, sender, since, until, phrase, whole_words, ig
 
 // ---- asking the node --------------------------------------------------------------------------------------------
 
-async function fetchStep(parameters, signal) {
+async function fetchStep({ where, ...parameters }, signal) {
+  const query = new URLSearchParams(parameters);
+  for (const condition of conditionsIn(where)) query.append("where", condition);
   for (;;) {
-    const answer = await fetchWithToken("search/results?" + new URLSearchParams(parameters), signal).catch(() => {
+    const answer = await fetchWithToken("search/results?" + query, signal).catch(() => {
       throw new Error("cannot reach the node");
     });
     if (answer.ok) return answer.json();

@@ -14,6 +14,8 @@ namespace {
 /// East Asian versions of Excel also take the full-width forms.
 constexpr std::array<std::string_view, 8> formula_signs{"=", "+", "-", "@", "\uff1d", "\uff0b", "\uff0d", "\uff20"};
 
+constexpr std::string_view base64_mark = "'base64:";
+
 /// Some spreadsheets begin a cell after one of these, even between quotes.
 constexpr auto is_separator = [](auto byte) {
     return (byte == ';') | (byte == '\t') | (byte == '\r') | (byte == '\n');
@@ -37,8 +39,8 @@ bool may_begin_formula(std::string_view text) {
 }
 
 /// Returns whether the cell holds the text without any added apostrophe.
-bool append_text_cell(std::string& rows, std::string_view text) {
-    bool is_exact = !may_begin_formula(text) && (text.empty() || static_cast<unsigned char>(text[0]) >= ' ');
+bool append_text_cell(std::string& rows, std::string_view text, const auto& needs_apostrophe) {
+    bool is_exact = !needs_apostrophe(text) && (text.empty() || static_cast<unsigned char>(text[0]) >= ' ');
     // Always quote the cell, so that consumers neither trim it nor treat an empty string as NULL.
     rows += '"';
     if (!is_exact) rows += '\'';
@@ -49,7 +51,7 @@ bool append_text_cell(std::string& rows, std::string_view text) {
         text.remove_prefix(at + 1);
         if (is_quote) {
             rows += '"';
-        } else if (may_begin_formula(text)) {
+        } else if (needs_apostrophe(text)) {
             rows += '\'';
             is_exact = false;
         }
@@ -61,12 +63,45 @@ bool append_text_cell(std::string& rows, std::string_view text) {
 }  // namespace
 
 void append_csv_cells(std::string& rows, std::string_view bytes) {
-    const bool is_exact = is_utf8(bytes) && append_text_cell(rows, bytes);
+    const bool is_exact = is_utf8(bytes) && append_text_cell(rows, bytes, may_begin_formula);
     rows += ',';
     if (is_exact) return;
     const auto begin = rows.size();
     append_base64(rows, bytes);
     if (rows[begin] == '+') rows.insert(begin, 1, '\'');
+}
+
+void append_exact_cell(std::string& rows, std::string_view bytes) {
+    if (is_utf8(bytes) && bytes.find('\0') == bytes.npos) {
+        append_text_cell(rows, bytes,
+                         [](std::string_view text) { return text.starts_with('\'') || may_begin_formula(text); });
+        return;
+    }
+    rows.append(1, '"').append(base64_mark);
+    append_base64(rows, bytes);
+    rows += '"';
+}
+
+std::optional<std::string> take_exact_cell(std::string_view& text) {
+    if (!text.starts_with('"')) return std::nullopt;
+    const bool is_base64 = text.substr(1).starts_with(base64_mark);
+    std::string bytes;
+    for (std::size_t at = 1; at < text.size(); ++at) {
+        if (text[at] == '"' && !text.substr(++at).starts_with('"')) {
+            text.remove_prefix(at);
+            if (!is_base64) return bytes;
+            std::string decoded;
+            return append_from_base64(decoded, bytes.substr(base64_mark.size() - 1)) ? std::optional{decoded}
+                                                                                     : std::nullopt;
+        }
+        if (text[at] != '\'' || (at > 1 && !is_separator(text[at - 1]))) bytes += text[at];
+    }
+    return std::nullopt;
+}
+
+void append_literal_cell(std::string& rows, std::string_view literal) {
+    if (may_begin_formula(literal)) append_exact_cell(rows, literal);
+    else rows += literal;
 }
 
 }  // namespace anel::command

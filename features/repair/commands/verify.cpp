@@ -44,6 +44,9 @@ void advise_on_backup(VerifyReport& report, const std::string& folder) {
 }
 
 int verify_checksums(const VerifyFlags& flags) {
+    if (is_report(flags.folder))
+        return fail("verify", fmt::format("{} is a report; to check it, specify --public-key", flags.folder),
+                    exit_usage);
     const auto target = open_verify_target(flags);
     if (!target) return fail("verify", target.error());
     if (target->excerpt) {
@@ -110,6 +113,15 @@ nlohmann::json report_as_json(const VerifyReport& report) {
             {"last_round_pending", report.last_round_pending}};
 }
 
+bool is_report(const std::filesystem::path& folder) {
+    const auto opened = Folder::open_as_caller(folder);
+    if (folder.empty() || !opened || (!opened->find(report_rows_name) && !opened->find(report_proofs_name)))
+        return false;
+    return std::ranges::none_of(opened->names().value_or(std::vector<std::string>{}), [](const std::string& name) {
+        return name == ledger_folder || name.starts_with("output.");
+    });
+}
+
 int print_verdict(const VerifyFlags& flags, const std::string& folder, VerifyReport report,
                   const std::optional<AuditOutcome>& audit) {
     const bool differs_from_heads = audit && audit->difference;
@@ -164,10 +176,12 @@ Command verify_command(const Run<VerifyFlags>& verify_signed) {
         "tampering.\n"
         "With --heads, the folder can also be an excerpt: rotated files without a ledger, as anel export --heads "
         "copies them.\n"
+        "A report from anel export needs only --public-key.\n"
         "Exit codes: 0 everything matches, 1 differences found or the check is incomplete, 2 nothing to verify.\n\n"
         "Examples:\n"
         "  anel verify shared_data\n"
         "  anel verify shared_data --heads heads --public-key signing.key.pub\n"
+        "  anel verify report --public-key signing.key.pub\n"
         "  anel verify --proof 42.tlog-proof --public-key signing.key.pub\n"
         "  anel verify --proof since-held.proof --from held.head --public-key signing.key.pub";
     return command;

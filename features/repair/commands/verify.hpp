@@ -31,6 +31,12 @@ struct VerifyFlags {
 /// @param verify_signed  implements `--public-key`
 [[nodiscard]] Command verify_command(const Run<VerifyFlags>& verify_signed);
 
+// The files of a report (docs/reference/audit.md).
+inline constexpr const char* report_rows_name = "rows.csv";
+inline constexpr const char* report_proofs_name = "proofs";
+/// Whether the folder has one of these, and no output.
+[[nodiscard]] bool is_report(const std::filesystem::path& folder);
+
 struct VerifyTarget {
     std::string folder;
     std::optional<Excerpt> excerpt;  ///< set if the folder has only exported files

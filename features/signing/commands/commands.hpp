@@ -29,6 +29,9 @@ struct SignFlags {
     bool json = false;
 };
 
+/// How long a command waits for a message to be signed.
+inline constexpr double head_timeout_s = 5;
+
 struct ProveFlags {
     std::string sequence;  ///< with --from, this holds the first folder or feed instead
     std::vector<std::string> where;
@@ -36,7 +39,7 @@ struct ProveFlags {
     std::string to;
     std::string heads;
     std::string key_file;
-    double timeout_s = 5;
+    double timeout_s = head_timeout_s;
     bool json = false;
 };
 
@@ -46,9 +49,11 @@ struct ProveFlags {
 // These do the work, and return the exit code.
 [[nodiscard]] int run_sign(const SignFlags& flags);
 [[nodiscard]] int run_prove(const ProveFlags& flags);
-/// `anel verify --public-key`: audits a folder or an excerpt, or checks a proof.
+/// `anel verify --public-key`: audits a folder or an excerpt, or checks a proof or a report.
 [[nodiscard]] int verify_signed(const VerifyFlags& flags);
 /// `anel export --heads`: creates an excerpt, checks it against its heads, and prints what it holds.
 [[nodiscard]] int export_excerpt(const ExportFlags& flags);
+/// `anel export --heads` with a filter or `--csv`: creates a report.
+[[nodiscard]] int export_report(const ExportFlags& flags);
 
 }  // namespace anel::command

@@ -9,12 +9,12 @@
 #include "common/cli/console.hpp"
 #include "common/files/io/durable_file.hpp"
 #include "common/files/users/privilege.hpp"
-#include "features/backup/claim.hpp"
 #include "features/command_support/progress_line.hpp"
 #include "features/reading/commands/read_exit_code.hpp"
 #include "features/reading/commands/time_text.hpp"
 #include "features/reading/folder_reader.hpp"
 #include "features/signing/audited_heads.hpp"
+#include "features/signing/commands/audit_target.hpp"
 #include "features/signing/commands/commands.hpp"
 #include "features/signing/excerpt_audit.hpp"
 #include "features/signing/heads_folder.hpp"
@@ -98,17 +98,6 @@ Result<std::vector<signing::HeadFile>> choose_heads(const std::filesystem::path&
     return chosen;
 }
 
-Result<Folders> make_excerpt_folder(const std::filesystem::path& target) {
-    ANEL_TRY(add_target_folder(target));
-    if (const auto created = Folder::create(target); !created)
-        return failure(ErrorCode::bad_configuration,
-                       fmt::format("{}: {}", target.string(), reason_of(created.error())));
-    auto folders = ANEL_TRY(open_folder_to_read(target));
-    if (std::ranges::all_of(ANEL_TRY(folders.data.names()), is_placeholder)) return folders;
-    return failure(ErrorCode::bad_configuration,
-                   fmt::format("{} is not empty; specify a new or empty folder", target.string()));
-}
-
 Result<void> copy_output_file(const OutputReader& output, const OutputFile& file, const Folders& to) {
     constexpr mode_t permissions = 0666;  // the umask is restricted to the output's permissions
     const auto name = rotated_name(file.number);
@@ -145,7 +134,7 @@ Result<signing::ExcerptReport> make_excerpt(const ExcerptRequest& request, const
                                             const CoveringFiles& covering) {
     ProgressLine progress{"export"};
     const auto heads = ANEL_TRY(choose_heads(request.heads, covering));
-    const auto target = ANEL_TRY(make_excerpt_folder(request.target));
+    const auto target = ANEL_TRY(make_audit_target(request.target));
     for (std::uint64_t done = 0; const auto& file : covering.files) {
         progress.show("copying", done++, covering.files.size());
         ANEL_TRY(copy_output_file(output, file, target));

@@ -9,6 +9,7 @@
 #include "common/text/plural.hpp"
 #include "features/reading/commands/chosen_source.hpp"
 #include "features/reading/commands/read_exit_code.hpp"
+#include "features/signing/commands/await_head.hpp"
 #include "features/signing/commands/commands.hpp"
 #include "features/signing/consistency.hpp"
 #include "features/signing/heads_folder.hpp"
@@ -16,23 +17,7 @@
 namespace anel::command {
 namespace {
 
-/// Waits for a head that covers the message, because messages are signed shortly after they are acked.
-Result<signing::Prover> await_head(const ProveFlags& flags, std::uint64_t sequence) {
-    constexpr double polls_per_second = 10;
-    for (int polls = 0;; ++polls) {
-        auto prover = ANEL_TRY(signing::Prover::open(flags.heads, {sequence}));
-        if (prover) return std::move(*prover);
-        if (!(polls / polls_per_second < flags.timeout_s)) break;
-        sleep_for(std::chrono::duration<double>{1.0 / polls_per_second});
-    }
-    return failure(
-        ErrorCode::malformed,
-        fmt::format(
-            "no signed head in {} covers sequence {}: there is no such message, or anel sign has not reached it yet",
-            flags.heads, sequence));
-}
-
-ReadResult<signing::Proof> make_proof(MessageSource& source, signing::Prover& prover) {
+ReadResult<signing::Proof> make_proof(MessageSource& source, signing::Prover prover) {
     while (const auto range = prover.next_range()) {
         for (Tailer tailer{source, {.start = range->first, .last = range->last}}; !tailer.is_done();) {
             const auto rounds = ANEL_TRY(tailer.next(std::chrono::seconds{1}));
@@ -52,9 +37,9 @@ int prove_message(const ProveFlags& flags) {
     }
     const auto chosen = open_source(flags.where, flags.key_file);
     if (!chosen) return fail("prove", chosen.error());
-    auto prover = await_head(flags, sequence);
-    if (!prover) return fail("prove", prover.error());
-    const auto proof = make_proof(*chosen->source, *prover);
+    auto heads = await_head(flags.heads, {sequence}, flags.timeout_s);
+    if (!heads) return fail("prove", heads.error());
+    const auto proof = make_proof(*chosen->source, {std::move(heads->list), heads->covering, {sequence}});
     if (!proof) return fail("prove", proof.error().text, read_exit_code(proof.error()));
     if (flags.json) print_json_line({{"sequence", sequence}, {"proof", proof->text()}});
     else fmt::print("{}", proof->text());
@@ -85,9 +70,10 @@ int prove_consistency(ProveFlags flags) {
     if (proof.old_size > 0 && proof.old_size < head->size) {
         const auto chosen = open_source(flags.where, flags.key_file);
         if (!chosen) return fail("prove", chosen.error());
-        auto prover = signing::Prover::open(flags.heads, {head->origin.first.value + proof.old_size}, *head);
-        if (!prover) return fail("prove", prover.error());
-        const auto first_new = make_proof(*chosen->source, *prover);
+        auto heads = signing::HeadList::open(flags.heads);
+        if (!heads) return fail("prove", heads.error());
+        const auto first_new =
+            make_proof(*chosen->source, {std::move(*heads), *head, {head->origin.first.value + proof.old_size}});
         if (!first_new) return fail("prove", first_new.error().text, read_exit_code(first_new.error()));
         proof = signing::consistency_before(*first_new);
     }

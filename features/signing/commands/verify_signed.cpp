@@ -10,6 +10,7 @@
 #include "features/command_support/progress_line.hpp"
 #include "features/repair/commands/report_json.hpp"
 #include "features/signing/commands/commands.hpp"
+#include "features/signing/commands/report.hpp"
 #include "features/signing/consistency.hpp"
 #include "features/signing/excerpt_audit.hpp"
 #include "features/signing/heads_audit.hpp"
@@ -184,13 +185,15 @@ int audit_folder(const VerifyFlags& flags, const std::string& folder, const sign
 int verify_signed(const VerifyFlags& flags) {
     const auto key = public_key_from(*flags.public_key);
     if (!key) return fail("verify", key.error());
+    if (is_report(flags.folder)) return verify_report(flags, *key);
     if (!flags.heads.empty()) {
         const auto target = open_verify_target(flags);
         if (!target) return fail("verify", target.error());
         return target->excerpt ? verify_excerpt(flags, *target->excerpt, *key)
                                : audit_folder(flags, target->folder, *key);
     }
-    if (flags.proof.empty()) return fail("verify", "--public-key needs --heads or --proof", exit_usage);
+    if (flags.proof.empty())
+        return fail("verify", "--public-key needs --heads, --proof or the folder of a report", exit_usage);
     const auto output = flags.json ? ProofOutput::json : flags.quiet ? ProofOutput::nothing : ProofOutput::text;
     return flags.from ? verify_consistency(flags.proof, *flags.from, *key, output)
                       : verify_proof(flags.proof, *key, output);

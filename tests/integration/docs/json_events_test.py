@@ -15,7 +15,7 @@ from tests.support.reading import ReadingTest, SingleNodeRing
 GUIDE = (REPOSITORY / "docs/guides/search.md").read_text(encoding="utf-8")
 SECTION = GUIDE.split("\n## Query JSON events\n")[1].split("\n## ")[0]
 SHELL, SQL, PYTHON, LNAV = re.findall(r"(?ms)^```\w+\n(.*?)^```", SECTION)
-SEND, GREP, JQ, JQ_SKIPPED, SAVE = SHELL.splitlines()
+SEND, JQ, JQ_SKIPPED, SAVE = SHELL.splitlines()
 USERS = ["ana", "bia", "caio", "u0012345"]
 # The sequence numbers of the lines without `json`. The guide's own commands send the last one.
 SKIPPED = [sequence for sequence, payload in enumerate(PAYLOADS, 1) if payload in STRINGS] + [len(PAYLOADS) + 2]
@@ -39,11 +39,6 @@ class WithEvents(ReadingTest):
 
 
 class StandardTools(WithEvents):
-    def test_grep_finds_the_events_as_they_were_sent(self):
-        self.assertEqual([line.split('"json":')[1] for line in self.shell(GREP)],
-                         ['{"verb":"create","user":"ana"}}', r'{"verb":"create","user":"caio","search":"tea\ufffd"}}',
-                          '{"verb":"create","user":"u0012345"}}'])
-
     def test_jq_finds_each_event_or_shows_that_it_was_skipped(self):
         self.assertEqual(self.shell(JQ), USERS)
         self.assertEqual([json.loads(line)["sequence"] for line in self.shell(JQ_SKIPPED)], SKIPPED)

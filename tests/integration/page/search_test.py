@@ -112,6 +112,14 @@ class SearchView(ReadingTest):
                     text="a b", exclude="c d", whole_words=True, sender="order", since="2020-01-01", until="2020-01-01")
         self.look("search-empty")
 
+    def test_fields_select_events_and_a_malformed_condition_is_explained(self):
+        self.ring.write([rb'{"by": "Jos\u00e9 Silva", "n": 1}', '{"by":"José Silva","n":2,"note":"a b=c"}'.encode()])
+        self.open(self.ring.search_url(where="by=José Silva"), "Found 2 messages")
+        self.search("Found 1 message", where="by=José Silva n=1")
+        self.search("Found 1 message", where='note="a b=c" n=1 n=2')
+        self.search("Found 0 messages where “by” is “José”", where="by=José")
+        self.open(self.ring.search_url(where="n>=1"), "only for equality")
+
     def test_a_line_that_is_copied_from_the_view_finds_its_message(self):
         for text, options in ("w98", {}), ("w0", {"whole_words": True}), ("needle", {}), ('"order":59', {"phrase": True}), ("admin", {}):
             self.open(self.ring.search_url(text=text), "Found 1 message")

@@ -93,7 +93,7 @@ class Requests(ReadingTest):
                     (search(exclude=[7]), "an element of exclude .* a string"),
                     (search(client=["a\0b"]), r"a client pattern with a NUL byte; use \? to match"),
                     (search(client=["a"]), "filtering by client requires jsonl"),
-                    (search()[:-1], "search must have 9 or 11 fields .cursor, last, .* but has 8")):
+                    (search()[:-1], "search must have 9, 11 or 12 fields .cursor, last, .* but has 8")):
                 kind, code, text, _ = ask(*request)
                 self.assertEqual((kind, code), ("reject", "malformed"))
                 self.assertRegex(text, why)

@@ -67,7 +67,8 @@ BOOST_AUTO_TEST_CASE(a_file_that_version_1_0_could_not_read_is_not_finished) {
     auto line = command::line_of_state(state, {7});
     line.resize(line.rfind(' '));
     line.insert(line.find(R"("finished")"), R"("is_unreadable":true,)");
-    BOOST_REQUIRE(command::apply_line(with_checksum(line), state).value());
+    line += fmt::format(" {:016x}", XXH3_64bits(line.data(), line.size()));
+    BOOST_REQUIRE(command::apply_line(line, state).value());
     BOOST_TEST(!state.files.at(7).finished);
 }
 

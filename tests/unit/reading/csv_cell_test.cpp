@@ -54,4 +54,22 @@ BOOST_AUTO_TEST_CASE(any_bytes_can_be_recovered_and_begin_no_formula) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(an_exact_cell_begins_no_formula_and_gives_its_bytes_back) {
+    std::mt19937_64 random{1};
+    const std::vector<std::string> parts{"=",  "-", "@", ";", ",",   "\t",   "\r",     "\n",
+                                         "\"", "'", " ", "a", "\0"s, "\xf8", "base64:"};
+    const std::regex formula{R"((^|[;\t\r\n])[ "]*[-=+@])"};
+    for (int turn = 0; turn < 5000; ++turn) {
+        std::string bytes;
+        for (auto left = random() % 7; left > 0; --left) bytes += parts[random() % parts.size()];
+        std::string row;
+        anel::command::append_exact_cell(row, bytes);
+        BOOST_TEST(!std::regex_search(row, formula), row);
+        row += ",next";
+        std::string_view rest = row;
+        BOOST_TEST(anel::command::take_exact_cell(rest).value() == bytes);
+        BOOST_TEST(rest == ",next");
+    }
+}
+
 BOOST_AUTO_TEST_SUITE_END()

@@ -8,6 +8,8 @@
 #include <boost/test/unit_test.hpp>
 #include <span>
 
+#include "features/signing/audit_paths.hpp"
+
 BOOST_AUTO_TEST_SUITE(merkle_tree)
 
 using namespace anel::signing;
@@ -93,6 +95,23 @@ BOOST_AUTO_TEST_CASE(an_inclusion_path_is_invalid_if_its_index_or_length_changes
 BOOST_AUTO_TEST_CASE(a_tree_stores_one_hash_for_each_set_bit_of_its_size) {
     BOOST_TEST(Tree::with_frontier(13, some_leaves(3)).has_value());
     BOOST_TEST(!Tree::with_frontier(13, some_leaves(1)).has_value());
+}
+
+BOOST_AUTO_TEST_CASE(one_pass_finds_the_paths_of_any_leaves_after_any_start) {
+    for (std::size_t size = 1; size <= 24; ++size) {
+        const auto leaves = some_leaves(size);
+        for (Tree start; start.size() < size; start.add(leaves[start.size()])) {
+            const std::size_t step = 1 + start.size() % 3;
+            AuditPaths tree{start};
+            std::vector<std::vector<Hash>> expected;
+            for (auto index = start.size(); index < size; ++index) {
+                tree.add(leaves[index], index % step == 0);
+                if (index % step == 0) expected.push_back(defined_path(index, leaves));
+            }
+            BOOST_TEST((tree.finish() == defined_root(leaves)));
+            BOOST_TEST(std::ranges::equal(tree.paths(), expected));
+        }
+    }
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -27,8 +27,11 @@ void run_filter(const FilterOptions& options) {
         const RoundText round{.round = {1}, .first = {1}, .count = 1, .text = text};
         MessageParser parser{round};
         const bool passes = filter.passes(*parser.next());
-        require(!passes || filter.may_pass(round), "the quick test never hides a match");
-        require(passes || options.names_clients() || !options.excluded_texts.empty(), "a text is found in itself");
+        filter.prefilter().start(text);
+        require(!passes || filter.prefilter().next(text.data()) < text.data() + text.size(),
+                "the prefilter never hides a match");
+        require(passes || options.names_clients() || !options.excluded_texts.empty() || !options.conditions.empty(),
+                "a text is found in itself");
     }
 }
 
@@ -45,6 +48,7 @@ std::vector<Bytes> search_requests() {
     const Cursor cursor{{0x5d1c07a9}, {100}, 7};
     return {
         encode(FeedSearch{cursor, {200}, {.texts = {"josé", "10.0.0.7"}, .whole_words = true, .ignores_case = true}}),
+        encode(FeedSearch{cursor, {200}, {.conditions = {{"from", {"10.0.0.7", ""}}, {"user", {"José São"}}}}}),
         encode(FeedSearch{{}, {1}, {{"orders/*"}, {"[a-c]?"}, {R"("user":)"}, {"S"}, true, false, true}})};
 }
 

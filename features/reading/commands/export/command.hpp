@@ -7,6 +7,7 @@
 #include <string>
 
 #include "common/cli/command.hpp"
+#include "features/reading/commands/filter_flags.hpp"
 #include "features/reading/commands/rows.hpp"
 
 namespace anel::command {
@@ -19,6 +20,8 @@ struct ExportFlags {
     std::optional<std::string> heads;
     std::optional<std::string> since;
     std::optional<std::string> until;
+    std::optional<std::string> csv;
+    FilterFlags filter;
     bool follow = false;
     bool json = false;
     bool parse_json = false;

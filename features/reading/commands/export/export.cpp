@@ -15,6 +15,7 @@
 #include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
 #include "common/files/users/privilege.hpp"
+#include "common/os/clock.hpp"
 #include "common/reading/named_reader.hpp"
 #include "common/text/plural.hpp"
 #include "features/command_support/moved_folder.hpp"
@@ -23,6 +24,7 @@
 #include "features/reading/commands/export/export_folder.hpp"
 #include "features/reading/folder_reader.hpp"
 #include "features/retention/change_gate.hpp"
+#include "features/search/node_search.hpp"
 #include "ring/ledger/output_settings.hpp"
 
 namespace anel::command {
@@ -33,8 +35,8 @@ constexpr std::chrono::milliseconds check_interval{2000};
 
 class Exporter {
 public:
-    Exporter(const ExportFlags& flags, const ExportFolder& target)
-        : flags_{flags}, target_{target}, reader_{flags.folder} {}
+    Exporter(const ExportFlags& flags, const FilterOptions& filter, const ExportFolder& target)
+        : flags_{flags}, target_{target}, reader_{flags.folder}, filter_{filter}, search_{flags.folder} {}
 
     /// Exports the rotated files that were not exported yet, in order. It stops at the first failure.
     ReadResult<void> export_rotated() {
@@ -85,6 +87,7 @@ private:
 
     ReadResult<void> export_missing() {
         bounds_ = ANEL_TRY(reader_.find({}));
+        ANEL_TRY(check_applicable(filter_.options(), bounds_.format));
         manifest_ = reader_.manifest();
         // Ignore files created after find().
         while (manifest_.back().base_round > reader_.last_round().value) manifest_.pop_back();
@@ -96,14 +99,15 @@ private:
         for (std::uint64_t file = 1; file < manifest_.back().number && !(signalled() && flags_.follow); ++file) {
             if (target_.has(file)) continue;
             if (ANEL_TRY(may_skip(file))) continue;
-            const auto added = target_.add(file, rows_of(file));
+            std::uint64_t rows = 0;
+            const auto added = target_.add(file, rows_of(file, rows));
             progress_.clear();
             if (!added && ANEL_TRY(may_skip(file))) continue;  // the file was just deleted
             if (!added) return with_resume_hint(added.error(), file);
             checked_ = std::max(checked_, file);
             ANEL_TRY(commit_cursor());
             const auto name = target_.path_of(file).filename().string();
-            const auto rows = manifest_.after(file).base_sequence.value - manifest_.file(file).base_sequence.value;
+
             if (flags_.json) print_json_line({{"file", name}, {"rows", rows}});
             else fmt::print("{}: {}\n", name, plural(rows, "row"));
             std::fflush(stdout);
@@ -159,14 +163,16 @@ private:
     /// @param file  the newest file in the target
     ReadResult<void> check_target(std::uint64_t file) {
         const auto has_no_rows = [&] {
+            if (!filter_.passes_all()) return target_.size_of(file) <= header().size();
             return file < manifest_.back().number &&
                    manifest_.after(file).base_sequence == manifest_.file(file).base_sequence;
         };
-        while (file > 0 && (target_.is_empty(file) || has_no_rows())) --file;
+        while (file > 0 && (target_.size_of(file) == 0 || has_no_rows())) --file;
         if (file == 0 || manifest_.is_trimmed(file)) return {};
         const auto name = target_.path_of(file).string();
         if (file < manifest_.back().number) {
-            const Sequence last = manifest_.after(file).base_sequence;
+            if (!filter_.passes_all() && is_away(file)) return {};
+            const Sequence last = ANEL_TRY(last_match_in(file));
             const auto entry = ANEL_TRY(reader_.round_of(last));
             if (!entry && is_away(file)) return {};  // retention has removed the index, too
             if (!entry) {
@@ -183,29 +189,70 @@ private:
             ReadFault::other_history,
             fmt::format(
                 "{} has rows that {} does not have, starting at or before sequence {}. Either the rows are from "
-                "another ring, or a backup was restored after the export. To continue, specify a new folder",
+                "another ring or another filter, or a backup was restored after the export. To continue, specify a new "
+                "folder",
                 name, flags_.folder, first.value));
     }
 
-    [[nodiscard]] RowMaker rows_of(std::uint64_t file) {
-        return [this, file](const std::function<Result<void>(std::string_view)>& take) -> ReadResult<void> {
-            constexpr std::size_t batch_bytes = 256 * 1024;
-            const Sequence before = manifest_.file(file).base_sequence;
-            const Sequence last = manifest_.after(file).base_sequence;
-            const auto name = rotated_name(file);
-            RowWriter writer{flags_.row_format()};
-            if (flags_.row_format() == RowFormat::csv) ANEL_TRY(take(csv_head(bounds_.format)));
-            std::string rows;
-            for (Cursor cursor{bounds_.ledger, before}; cursor.sequence < last;) {
-                if (signalled()) return read_failure(ReadFault::shutting_down, "stopped before the end of " + name);
-                const auto batch = ANEL_TRY(reader_.read(cursor, batch_bytes));  // a batch never spans two files
-                rows.clear();
-                for (const auto& round : batch.rounds) ANEL_TRY(writer.append(rows, round));
-                ANEL_TRY(take(rows));
-                cursor = batch.next;
-                progress_.show(name, cursor.sequence.value - before.value, last.value - before.value);
-            }
+    /// Returns the file's last message if none matches.
+    ReadResult<Sequence> last_match_in(std::uint64_t file) {
+        Sequence last = manifest_.after(file).base_sequence;
+        const auto note = [&](std::span<const RoundText> parts) -> ReadResult<void> {
+            if (!parts.empty()) last = parts.back().last();
             return {};
+        };
+        if (!filter_.passes_all()) ANEL_TRY(read_matches(file, note));
+        return last;
+    }
+
+    /// Passes the file's matching messages to `take`, in batches.
+    ReadResult<void> read_matches(std::uint64_t file,
+                                  const std::function<ReadResult<void>(std::span<const RoundText>)>& take) {
+        constexpr std::size_t batch_bytes = 256 * 1024;
+        const Sequence before = manifest_.file(file).base_sequence;
+        const Sequence last = manifest_.after(file).base_sequence;
+        const auto name = rotated_name(file);
+        for (Cursor cursor{bounds_.ledger, before}; cursor.sequence < last;) {
+            if (signalled()) return read_failure(ReadFault::shutting_down, "stopped before the end of " + name);
+            if (filter_.passes_all()) {
+                const auto batch = ANEL_TRY(reader_.read(cursor, batch_bytes));  // a batch never spans two files
+                ANEL_TRY(take(batch.rounds));
+                cursor = batch.next;
+            } else {
+                const auto found =
+                    ANEL_TRY(search_.search(cursor, last, filter_, {batch_bytes, steady_now() + search_step_time}));
+                search_.close();
+                for (const auto& part : found.parts) {
+                    if (!found.has_only_matches)
+                        ANEL_TRY(for_each_message(part, [](const ParsedMessage& message) { (void)message.payload(); }));
+                }
+                ANEL_TRY(take(found.parts));
+                cursor = found.next;
+            }
+            progress_.show(name, cursor.sequence.value - before.value, last.value - before.value);
+        }
+        return {};
+    }
+
+    [[nodiscard]] std::string_view header() const {
+        return flags_.row_format() == RowFormat::csv ? csv_head(bounds_.format) : "";
+    }
+
+    /// @param count  receives the number of rows
+    [[nodiscard]] RowMaker rows_of(std::uint64_t file, std::uint64_t& count) {
+        return [this, file, &count](const std::function<Result<void>(std::string_view)>& take) -> ReadResult<void> {
+            RowWriter writer{flags_.row_format()};
+            if (!header().empty()) ANEL_TRY(take(header()));
+            std::string rows;
+            return read_matches(file, [&](std::span<const RoundText> parts) -> ReadResult<void> {
+                rows.clear();
+                for (const auto& part : parts) {
+                    ANEL_TRY(writer.append(rows, part));
+                    count += part.count;
+                }
+                ANEL_TRY(take(rows));
+                return {};
+            });
         };
     }
 
@@ -220,6 +267,8 @@ private:
     const ExportFlags& flags_;
     const ExportFolder& target_;
     FolderReader reader_;
+    MessageFilter filter_;
+    FolderSearch search_;
     ChangeGate<Changes> gate_;
     Bounds bounds_;
     Manifest manifest_;          ///< lists the output files; the last one is the current output.txt
@@ -239,6 +288,8 @@ int export_rows(const ExportFlags& flags) {
     if (const auto good = check_reader_name(flags.reader); !good && !flags.reader.empty()) {
         return fail("export", "--reader: " + good.error().message(), exit_usage);
     }
+    const auto filter = choose_filter(flags.filter);
+    if (!filter) return fail("export", filter.error());
     if (const auto folder = open_folder_to_read(flags.folder); !folder) return fail("export", folder.error());
     warn_if_moved("export", flags.folder);
     FileWatch arrivals;
@@ -247,7 +298,7 @@ int export_rows(const ExportFlags& flags) {
     const auto target = ExportFolder::open(flags.target, flags.row_format());
     if (!target) return fail("export", target.error());
     bool has_warned = false;
-    for (Exporter exporter{flags, *target};; arrivals.wait(check_interval)) {
+    for (Exporter exporter{flags, *filter, *target};; arrivals.wait(check_interval)) {
         auto done = exporter.export_rotated();
         const bool is_last = !flags.follow || signalled();
         if (const auto useful = done ? exporter.check_not_futile() : ReadResult<void>{}; !useful) {
@@ -261,8 +312,9 @@ int export_rows(const ExportFlags& flags) {
             if (is_last) return exit_success;
             continue;
         }
-        if (!done)
-            return fail("export", done.error().text, fault == ReadFault::no_ledger ? exit_usage : exit_incomplete);
+        if (fault == ReadFault::no_ledger || fault == ReadFault::malformed)
+            return fail("export", done.error().text, exit_usage);
+        if (!done) return fail("export", done.error().text, exit_incomplete);
         exporter.print_remaining();
         return exit_success;
     }

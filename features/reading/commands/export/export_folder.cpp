@@ -38,8 +38,6 @@ Result<std::uint64_t> ExportFolder::newest() const {
     return newest;
 }
 
-bool ExportFolder::is_empty(std::uint64_t file) const { return folder_.size_of(name_of(file)) == 0; }
-
 Result<bool> ExportFolder::has_line(std::uint64_t file, std::string_view begin) const {
     constexpr std::uint64_t step = 1024 * 1024;
     const auto rows = ANEL_TRY(folder_.open_file(name_of(file)));

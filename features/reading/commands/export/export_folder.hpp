@@ -27,9 +27,9 @@ public:
     /// Returns the highest exported file number, or 0.
     /// Fails with `io_failed`.
     [[nodiscard]] Result<std::uint64_t> newest() const;
-    /// Whether the exported file is missing or empty. Users can create an empty file here to make the export skip the
+    /// Returns 0 if the exported file is missing. Users can create an empty file here to make the export skip the
     /// corresponding output file.
-    [[nodiscard]] bool is_empty(std::uint64_t file) const;
+    [[nodiscard]] std::uint64_t size_of(std::uint64_t file) const { return folder_.size_of(name_of(file)); }
     /// Whether a line of the exported file begins with this text.
     /// Fails with `io_failed`.
     [[nodiscard]] Result<bool> has_line(std::uint64_t file, std::string_view begin) const;

@@ -22,8 +22,9 @@ ReadBatch batch_after(const MatchList& step, Sequence sequence) {
 
 ReadResult<std::optional<ReadBatch>> FilteredSource::read(const Cursor& cursor, std::size_t bytes,
                                                           std::chrono::milliseconds wait) {
+    is_batch_filtered_ = false;
     if (bytes == 0 || !searcher_) return source_.read(cursor, bytes, wait);
-    if (const auto* step = step_after(cursor.sequence)) return batch_after(*step, cursor.sequence);
+    if (const auto* step = step_after(cursor.sequence)) return take_batch(*step, cursor.sequence);
     drop_steps(cursor.sequence);
     if (cursor.sequence >= last_ && !is_exact()) {
         // The search is complete. Close its files, because `anel watch` keeps running, and the disk space of a deleted
@@ -31,14 +32,24 @@ ReadResult<std::optional<ReadBatch>> FilteredSource::read(const Cursor& cursor, 
         if (pass_ == Pass::final) searcher_.reset();
         return source_.read(cursor, bytes, wait);
     }
-    auto found = ANEL_TRY(searcher_->search(cursor, last_, wait));
+    auto searched = searcher_->search(cursor, last_, wait);
+    if (!searched && searched.error().fault == ReadFault::malformed && !filter_.options().conditions.empty()) {
+        searcher_.reset();  // a node of version 2.0 knows no conditions
+        return source_.read(cursor, bytes, wait);
+    }
+    auto found = ANEL_TRY(std::move(searched));
     if (!found) return std::nullopt;
     if (found->next.sequence <= cursor.sequence) {
         if (is_exact()) return ReadBatch{{}, found->next, found->end};
         return source_.read(cursor, bytes, wait);
     }
     kept_bytes_ += found->bytes();
-    return batch_after(steps_.emplace(cursor.sequence, std::move(*found)).first->second, cursor.sequence);
+    return take_batch(steps_.emplace(cursor.sequence, std::move(*found)).first->second, cursor.sequence);
+}
+
+ReadBatch FilteredSource::take_batch(const MatchList& step, Sequence after) {
+    is_batch_filtered_ = step.has_only_matches && !is_exact();
+    return batch_after(step, after);
 }
 
 const MatchList* FilteredSource::step_after(Sequence sequence) const {

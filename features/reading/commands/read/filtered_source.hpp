@@ -32,8 +32,12 @@ public:
     /// Whether batches contain only matches, apart from rounds that cannot be parsed.
     [[nodiscard]] bool is_exact() const { return searcher_ && searcher_->is_remote(); }
     [[nodiscard]] const MessageFilter& filter() const { return filter_; }
-    /// @param message  from a batch of this source
-    [[nodiscard]] bool passes(const ParsedMessage& message) { return is_exact() || filter_.passes(message); }
+    /// Whether every message of the last batch is known to match.
+    [[nodiscard]] bool has_only_matches() const { return is_batch_filtered_ || filter_.passes_all(); }
+    /// @param message  from the last batch
+    [[nodiscard]] bool passes(const ParsedMessage& message) {
+        return is_exact() || has_only_matches() || filter_.passes(message);
+    }
 
     [[nodiscard]] ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
                                                             std::chrono::milliseconds wait) override;
@@ -47,6 +51,7 @@ public:
     }
 
 private:
+    [[nodiscard]] ReadBatch take_batch(const MatchList& step, Sequence after);
     /// Returns the step that has examined the message after this one, or null.
     [[nodiscard]] const MatchList* step_after(Sequence sequence) const;
     /// Drops the steps that the final pass has left behind, and the oldest ones while they use too much memory.
@@ -55,6 +60,7 @@ private:
     MessageSource& source_;
     MessageFilter filter_;
     std::unique_ptr<Searcher> searcher_;
+    bool is_batch_filtered_ = false;
     Sequence last_;
     Pass pass_ = Pass::final;
     std::map<Sequence, MatchList> steps_;  ///< the searcher's results, by the sequence after which each one starts

@@ -19,6 +19,13 @@ MatchRows::MatchRows(const ReadOptions& options, const MessageFilter& filter)
     : options_{options}, format_{format_for(options)} {
     if (options.is_short)
         short_rows_.emplace(filter, options.context.has_value(), !options.forwards() && output_has_colors());
+    if (format_ == RowFormat::csv) field_rows_.emplace(options.fields);
+}
+
+std::string MatchRows::header() const {
+    auto header = field_rows_ ? csv_header(options_.fields) : "";
+    escape_for_terminal(header);
+    return header;
 }
 
 RowWriter MatchRows::make_writer() const {
@@ -28,9 +35,11 @@ RowWriter MatchRows::make_writer() const {
 ReadResult<void> MatchRows::append(std::string& rows, const Match& match) {
     if (std::exchange(ledger_, match.ledger) != match.ledger) writer_ = make_writer();
     const auto begin = rows.size();
-    const bool is_decoded = short_rows_ ? short_rows_->append(rows, match.round, match.message)
-                                        : writer_.append(rows, match.round, match.message);
+    const bool is_decoded = short_rows_   ? short_rows_->append(rows, match.round, match.message)
+                            : field_rows_ ? field_rows_->append(rows, match.round, match.message)
+                                          : writer_.append(rows, match.round, match.message);
     if (!is_decoded) return tl::unexpected{not_messages(match.round)};
+    if (field_rows_) escape_for_terminal(rows, begin);
     if (format_ != RowFormat::nul || rows.find('\0', begin) == rows.size() - 1) return {};
     rows.resize(begin);
     const Sequence sequence = match.message.sequence;

@@ -1,6 +1,7 @@
 // Formats matches in the form that the options of `anel read` ask for.
 #pragma once
 
+#include "features/reading/commands/field_rows.hpp"
 #include "features/reading/commands/read/options.hpp"
 #include "features/reading/commands/read/short_rows.hpp"
 #include "features/reading/commands/read/sink.hpp"
@@ -12,6 +13,8 @@ public:
     /// @param options, filter  must outlive this object
     MatchRows(const ReadOptions& options, const MessageFilter& filter);
 
+    /// Returns what precedes the first row.
+    [[nodiscard]] std::string header() const;
     /// See RowWriter::is_verbatim().
     [[nodiscard]] bool is_verbatim(const RoundText& round) const { return !short_rows_ && writer_.is_verbatim(round); }
     /// Fails with `damaged` if the payload cannot be decoded, or with `unreadable` if the format cannot represent it.
@@ -25,6 +28,7 @@ private:
     LedgerId ledger_;  ///< of the cursors that `writer_` shows
     RowWriter writer_ = make_writer();
     std::optional<ShortRows> short_rows_;
+    std::optional<FieldRows> field_rows_;
 };
 
 }  // namespace anel::command

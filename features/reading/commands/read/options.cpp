@@ -18,6 +18,8 @@
 #include "features/command_support/this_machine.hpp"
 #include "features/reading/commands/chosen_source.hpp"
 #include "features/reading/commands/commands.hpp"
+#include "features/reading/commands/filter_flags.hpp"
+#include "features/reading/commands/message_fields.hpp"
 #include "features/reading/commands/time_text.hpp"
 
 namespace anel::command {
@@ -37,6 +39,9 @@ struct ReadFlags {
     std::optional<std::uint64_t> before;
     std::optional<std::uint64_t> after;
     std::uint64_t around = 0;
+    std::optional<std::string> csv;
+    std::optional<std::string> count_by;
+    FilterFlags filter;
     std::vector<std::string> skip;
     std::string from;
     std::string key_file;
@@ -97,17 +102,19 @@ Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {
     return {};
 }
 
-Result<void> check_filter(const FilterOptions& filter) {
-    constexpr const char* client = "a client id, or a pattern such as 'orders/*'";
-    constexpr const char* text = "a non-empty string";
-    for (const auto& [name, values, allowed] : {std::tuple{"--client", &filter.clients, client},
-                                                {"--exclude-client", &filter.excluded_clients, client},
-                                                {"--grep", &filter.texts, text},
-                                                {"--exclude", &filter.excluded_texts, text}}) {
-        if (std::ranges::any_of(*values, &std::string::empty)) return invalid_value(name, "", allowed);
+Result<void> choose_fields(const ReadFlags& flags, ReadOptions& options) {
+    options.filter = ANEL_TRY(choose_filter(flags.filter));
+    if (flags.csv) options.format = RowFormat::csv;
+    const auto columns = flags.csv.value_or("");
+    options.counts_values = flags.count_by.has_value();
+    if (flags.count_by) {
+        options.fields = ANEL_TRY(parse_fields("--count-by", *flags.count_by));
+        if (options.fields.size() > 1) return invalid_value("--count-by", *flags.count_by, "one field");
+        if (!columns.empty()) return misuse("with --count-by, --csv takes no fields; make it the last argument");
+    } else if (flags.csv) {
+        if (columns.empty()) return misuse("--csv needs a list of fields, such as @time,type,order.id");
+        options.fields = ANEL_TRY(parse_fields("--csv", columns));
     }
-    if ((filter.whole_words || filter.ignores_case) && filter.texts.empty() && filter.excluded_texts.empty())
-        return misuse("{} requires --grep or --exclude", filter.whole_words ? "-w" : "-i");
     return {};
 }
 
@@ -136,15 +143,15 @@ Result<void> choose_output(const ReadFlags& flags, ReadOptions& options) {
 
 /// A pipe does not tell whether the next program has handled what it was given, so no position may be saved then.
 Result<void> check_not_piped(const ReadFlags& flags, const ReadOptions& options) {
-    const bool prints_messages = !options.forwards() && !options.only_counts && !options.position &&
-                                 options.messages_max != 0U && options.rounds_max != 0U;
+    const bool prints_messages = !options.forwards() && !options.only_counts && !options.counts_values &&
+                                 !options.position && options.messages_max != 0U && options.rounds_max != 0U;
     if (!options.saves_position() || !prints_messages || !output_is_pipe()) return {};
     std::vector<std::string> words;
     std::ranges::transform(flags.typed, std::back_inserter(words), shell_word);
     constexpr auto cause =
         "cannot save a position while printing into a pipe or a socket, because messages would be lost if the next "
         "program failed";
-    if (flags.before || flags.after || flags.around > 0)
+    if (flags.before || flags.after || flags.around > 0 || flags.csv)
         return misuse("{}. Print to a file: anel {} >> messages.txt", cause, fmt::join(words, " "));
     words.insert(std::ranges::find(words, "--"), "--exec cat");
     return misuse("{}. Put that program in place of cat: anel {}", cause, fmt::join(words, " "));
@@ -182,30 +189,18 @@ Result<void> choose_source(const ReadFlags& flags, ReadOptions& options) {
 
 int run(ReadFlags& flags) {
     auto options = std::move(flags.options);
-    options.filter.unicode_words = options.filter.whole_words && has_utf8_locale();
+
     const auto chosen = choose_output(flags, options)
-                            .and_then([&] { return check_filter(options.filter); })
+                            .and_then([&] { return choose_fields(flags, options); })
                             .and_then([&] { return choose_messages(flags, options); })
                             .and_then([&] { return check_not_piped(flags, options); })
                             .and_then([&] { return choose_source(flags, options); });
     return chosen ? read_messages(std::move(options)) : fail(options.command, chosen.error());
 }
 
-void add_filter_options(Command& command, ReadFlags& flags) {
-    auto& filter = flags.options.filter;
-    command.add("--client", &filter.clients,
-                "Select messages from this client id and those below it, or from the ids that match a shell pattern; "
-                "repeatable (jsonl format only)",
-                "PATTERN");
-    command.add("--exclude-client", &filter.excluded_clients,
-                "Omit the messages that --client would select; repeatable", "PATTERN");
-    command.add("--grep", &filter.texts,
-                "Select messages whose payload contains this literal string; if repeated, all must match", "TEXT");
-    command.add("--exclude", &filter.excluded_texts, "Omit messages whose payload contains this string; repeatable",
-                "TEXT");
-    command.add("-i", &filter.ignores_case, "Ignore case in --grep and --exclude");
-    command.add("-w", &filter.whole_words, "Match whole words, like grep -w; faster on indexed archives");
-    const std::vector<std::string> no_context{"--exec", "-c"};
+void add_search_options(Command& command, ReadFlags& flags) {
+    add_filter_options(command, flags.filter);
+    const std::vector<std::string> no_context{"--exec", "-c", "--count-by"};
     command.add("-A", &flags.after, "Also print N messages after each match", "N").excludes = no_context;
     command.add("-B", &flags.before, "Also print N messages before each match", "N").excludes = no_context;
     command.add("-C", &flags.around, "Also print N messages before and after each match", "N").excludes = no_context;
@@ -227,6 +222,21 @@ void add_filter_options(Command& command, ReadFlags& flags) {
 void add_output_options(Command& command, ReadFlags& flags) {
     command.add("-c", &flags.options.only_counts, "Print only the number of matches; like grep, exit with 1 if it is 0")
         .excludes = {"--exec", "--position"};
+    const std::vector<std::string> other_outputs{"-c",           "--short",       "--raw",  "-z",
+                                                 "--parse-json", "--show-cursor", "--exec", "--position"};
+    command
+        .add("--count-by", &flags.count_by,
+             "Print the number of messages and bytes for each value of this field, largest first: as a table, or with "
+             "--json or --csv",
+             "FIELD")
+        .excludes = other_outputs;
+    auto& csv = command.add("--csv", &flags.csv,
+                            "Print these comma-separated fields as CSV: those of JSON events, and @sequence, @time, "
+                            "@day, @client and @sender. With --count-by, give none",
+                            "[FIELDS]");
+    csv.excludes = other_outputs;
+    csv.excludes.emplace_back("--json");
+    csv.is_value_optional = true;
     command
         .add("--short", &flags.options.is_short,
              "Print one readable line per message: local time, sequence, sender and text")
@@ -280,7 +290,7 @@ Command reading_command(const char* name, const char* summary, bool follow) {
     command.add("--until", &flags->until,
                 "Stop after this minute or second, by the ring's clock; a date means midnight", "TIME");
     command.add("-n", &options.last_messages, "Start with the last N matching messages", "N");
-    add_filter_options(command, *flags);
+    add_search_options(command, *flags);
     command.add("--offset", in_bytes(&flags->offset, 0, std::uint64_t{1} << 60U),
                 "Start at the first message at or after this byte offset", "BYTES");
     auto& from = command.add("--from", &flags->from,
@@ -318,14 +328,17 @@ Command reading_command(const char* name, const char* summary, bool follow) {
 }  // namespace
 
 Command read_command() {
-    auto command = reading_command("read", "Print messages, filtered by sequence, time, client or text", false);
+    auto command = reading_command("read", "Print messages, filtered by sequence, time, client, field or text", false);
     command.synonyms = {"cat", "grep", "search", "log", "logs"};
     command.footer +=
-        "Examples: one message; the last ten minutes from two nodes; new messages since the last run; one user\n"
+        "Examples: one message; the last ten minutes from two nodes; new messages since the last run; a word with\n"
+        "its neighbors; one user's actions; who fills the disk\n"
         "  anel read shared_data --sequence 42 --raw\n"
         "  anel read 127.0.0.1:7001..7002 --since -10m --json\n"
         "  anel read shared_data --cursor-file billing.cursor --raw\n"
-        "  anel read shared_data --grep u0012345 -w -C 2 --short";
+        "  anel read shared_data --grep u0012345 -w -C 2 --short\n"
+        "  anel read shared_data --where actor=u123 --since yesterday --csv @time,@client,type,order.id\n"
+        "  anel read shared_data --count-by @sender";
     return command;
 }
 

@@ -37,8 +37,10 @@ struct ReadOptions {
     std::optional<MatchContext> context;
     ForwardOptions forward;
     RowFormat format = RowFormat::text;
-    bool is_short = false;     ///< print ShortRows instead of `format`
-    bool only_counts = false;  ///< print only the number of messages
+    bool is_short = false;            ///< print ShortRows instead of `format`
+    bool only_counts = false;         ///< print only the number of messages
+    bool counts_values = false;       ///< print only the numbers for each value of a field
+    std::vector<std::string> fields;  ///< that field, or else the columns of the format `csv`
     bool show_cursor = false;
     bool position = false;  ///< print only the range of available messages
     std::optional<CursorFile> cursor_file;

@@ -28,6 +28,7 @@ ReadResult<void> Printer::flush(const Cursor& examined, Flush /*what*/) {
 }
 
 ReadResult<void> Printer::finish(const Cursor& /*examined*/, Sequence last) {
+    ANEL_TRY(write_rows());
     return context_ ? context_->print_after(last, context_printer()) : ReadResult<void>{};
 }
 

@@ -25,7 +25,7 @@ private:
     MatchRows format_;
     std::optional<MatchContext>& context_;
     SavedPosition& position_;
-    std::string rows_;     ///< not written yet
+    std::string rows_ = format_.header();  ///< not written yet
     bool is_cut_ = false;  ///< a write was incomplete, so nothing more may be written, or count as printed
 };
 

@@ -7,6 +7,7 @@
 #include "features/command_support/moved_folder.hpp"
 #include "features/command_support/progress_line.hpp"
 #include "features/reading/commands/read/counter.hpp"
+#include "features/reading/commands/read/field_counter.hpp"
 #include "features/reading/commands/read/forwarder.hpp"
 #include "features/reading/commands/read/printer.hpp"
 #include "features/reading/commands/read/quota.hpp"
@@ -68,6 +69,8 @@ public:
 private:
     [[nodiscard]] std::unique_ptr<Sink> make_sink() {
         if (options_.only_counts) return std::make_unique<Counter>(position_);
+        if (options_.counts_values)
+            return std::make_unique<FieldCounter>(options_.fields.front(), options_.format, position_);
         MatchRows format{options_, source_.filter()};
         if (options_.forwards())
             return std::make_unique<Forwarder>(options_.forward, std::move(format), position_, warner());
@@ -94,6 +97,7 @@ private:
                                 "--client: this output uses the classic format, which does not record client ids; "
                                 "filtering by client requires jsonl");
         }
+        ANEL_TRY(check_recorded(options_.fields, format));
         ANEL_TRY(position_.resume(selection));
         const bool is_cut_off = ANEL_TRY(choose_start(options_, source_));
         Tailer tailer{source_, selection};
@@ -102,6 +106,7 @@ private:
         if (is_cut_off && selection.follow) report_removed(bounds.oldest);
         auto scanned = scan(tailer);
         if (!scanned && !(is_stop(scanned.error()) && selection.follow)) return scanned;
+        progress_.clear();
         const bool awaits_context = selection.follow && quota_.is_used_up();
         ANEL_TRY(sink_->finish(*examined_, awaits_context ? Sequence{UINT64_MAX} : bounds.end));
         if (is_cut_off && !selection.follow) report_removed(bounds.oldest);
@@ -130,13 +135,14 @@ private:
     void report_removed(Sequence oldest) {
         const auto text = fmt::format("the log starts at sequence {}; older messages were removed", oldest.value);
         if (options_.selection.search.since != 0) complain("--since: " + text);
-        else if (!source_.filter().passes_all() && isatty(STDERR_FILENO) == 1) warn(text);
+        else if ((!source_.filter().passes_all() || options_.counts_values) && isatty(STDERR_FILENO) == 1) warn(text);
     }
 
     ReadResult<void> scan(Tailer& tailer) {
         const auto& selection = options_.selection;
         const std::uint64_t begin = examined_->sequence.value;
-        const bool shows_progress = !selection.follow && isatty(STDOUT_FILENO) == 0;
+        const bool shows_progress =
+            !selection.follow && (options_.only_counts || options_.counts_values || isatty(STDOUT_FILENO) == 0);
         bool is_moved = false;
         bool was_over = false;
         while (!tailer.is_done() && !quota_.is_used_up()) {
@@ -188,7 +194,7 @@ private:
     }
 
     ReadResult<void> take(const RoundText& round, LedgerId ledger) {
-        if (source_.filter().passes_all()) {
+        if (source_.has_only_matches()) {
             if (const auto part = round.front(quota_.messages_left()); ANEL_TRY(sink_->add_whole(part))) {
                 quota_.take(part.count);
                 examined_ = {ledger, part.last(), part.hash};

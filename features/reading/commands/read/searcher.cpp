@@ -99,7 +99,7 @@ private:
 
 std::unique_ptr<Searcher> make_searcher(const ChosenSource& chosen, const FilterOptions& filter,
                                         std::optional<Sequence> stop_after) {
-    if (MessageFilter{filter}.passes_all()) return nullptr;
+    if (filter.passes_all()) return nullptr;
     if (chosen.folder) return std::make_unique<FolderSearcher>(*chosen.folder, filter);
     return chosen.feeds != nullptr && check_filter_limits(filter)
                ? std::make_unique<FeedSearcher>(chosen, filter, stop_after.value_or(Sequence{INT64_MAX}))

@@ -1,0 +1,56 @@
+#include "features/reading/commands/read/count_rows.hpp"
+
+#include <fmt/compile.h>
+#include <fmt/format.h>
+
+#include <array>
+#include <iterator>
+
+#include "common/cli/console.hpp"
+#include "common/text/escape.hpp"
+#include "features/reading/commands/csv_cell.hpp"
+#include "features/reading/commands/field_rows.hpp"
+
+namespace anel::command {
+namespace {
+
+void append_json_row(std::string& rows, const ValueCount& count) {
+    rows += '{';
+    if (count.value) append_json_member(rows, "value", *count.value);
+    else rows += R"("value":null)";
+    rows += fmt::format(FMT_COMPILE(",\"messages\":{},\"bytes\":{}}}\n"), count.messages, count.bytes);
+}
+
+void append_csv_row(std::string& rows, const ValueCount& count) {
+    if (count.value) (count.is_string ? append_exact_cell : append_literal_cell)(rows, *count.value);
+    rows += fmt::format(FMT_COMPILE(",{},{}\n"), count.messages, count.bytes);
+}
+
+void append_table_row(std::string& rows, const ValueCount& count) {
+    rows += fmt::format(FMT_COMPILE("{:>10}  {:>13}  "), count.messages, count.bytes);
+    const auto value = count.value.value_or("(none)");
+    // Quotation marks show blank space, and keep a value from looking like the row for messages without one.
+    const bool is_quoted = count.value && (value.empty() || value.find_first_of("(\" ") == 0 || value.ends_with(' '));
+    if (is_quoted) rows += '"';
+    append_escaped(rows, value);
+    rows += is_quoted ? "\"\n" : "\n";
+}
+
+}  // namespace
+
+std::string count_rows(const std::string& field, std::span<const ValueCount* const> counts, RowFormat format) {
+    std::string rows;
+    auto* append_row = append_json_row;
+    if (format == RowFormat::csv) {
+        rows = csv_header(std::array<std::string, 3>{field, "messages", "bytes"});
+        append_row = append_csv_row;
+    } else if (format == RowFormat::text) {
+        rows = fmt::format("{:>10}  {:>13}  {}\n", "MESSAGES", "BYTES", printable(field));
+        append_row = append_table_row;
+    }
+    for (const auto* count : counts) append_row(rows, *count);
+    if (format == RowFormat::csv) escape_for_terminal(rows);
+    return rows;
+}
+
+}  // namespace anel::command
