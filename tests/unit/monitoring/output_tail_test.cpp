@@ -9,8 +9,8 @@ using namespace anel;
 
 namespace {
 
-struct File {
-    File() { write(""); }
+struct TailedFile {
+    TailedFile() { write(""); }
     void write(const std::string& text) const { std::ofstream{path, std::ios::binary} << text; }
     testing::TemporaryFolder folder{"tail"};
     std::string path = (folder.path() / "output.txt").string();
@@ -18,7 +18,7 @@ struct File {
 
 }  // namespace
 
-BOOST_FIXTURE_TEST_SUITE(output_tail, File)
+BOOST_FIXTURE_TEST_SUITE(output_tail, TailedFile)
 
 BOOST_AUTO_TEST_CASE(a_missing_or_empty_file_has_no_lines) {
     BOOST_TEST(read_output_tail("/nowhere/output.txt", 5).bytes == 0U);
