@@ -2,8 +2,8 @@
 add_library(anel_common STATIC
   text/base64.cpp protocol/certificate.cpp protocol/client_protocol.cpp protocol/endpoint.cpp text/escape.cpp protocol/feed_protocol.cpp protocol/feed_search.cpp base/file_watch.cpp
   text/encoding.cpp text/small_file.cpp text/text_scan.cpp protocol/msgpack/field_reader.cpp
-  reading/cursor.cpp reading/field_names.cpp reading/named_reader.cpp reading/round_text.cpp reading/source.cpp
-  reading/tailer.cpp)
+  reading/cursor.cpp reading/erased_line.cpp reading/field_names.cpp reading/named_reader.cpp reading/round_text.cpp
+  reading/source.cpp reading/tailer.cpp)
 target_link_libraries(anel_common PUBLIC anel_flags fmt::fmt tl::expected PRIVATE msgpack::cxx)
 target_include_directories(anel_common PUBLIC include)
 

@@ -49,6 +49,9 @@ func main() {
 		}
 		for ; answer != nil && answer[1] == "messages"; answer = feed.ask(1, "fetch", string(cursor), 100_000) {
 			for _, row := range answer[4].([]any) {
+				if row.([]any)[3] == nil { // the message was erased
+					continue
+				}
 				_, err = fmt.Printf("%d %s\n", row.([]any)[0], row.([]any)[4])
 				check(err)
 			}

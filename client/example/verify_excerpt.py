@@ -1,13 +1,15 @@
 """Checks an excerpt from `anel export --heads`, like `anel verify`, on any system with Python 3.9 or later.
 
     pip install cryptography zstandard        # Python 3.14 does not need zstandard
-    python verify_excerpt.py FOLDER HEADS PUBLIC_KEY_FILE
+    python verify_excerpt.py FOLDER HEADS PUBLIC_KEY_FILE [--allow-erased]
 
 Exit status: 0 if every line is a signed message and none is missing between the first and the last, otherwise 1.
+An erased message must be named by a later record in the excerpt, unless you allow it.
 The tree is that of RFC 6962, section 2.1. A head is a c2sp.org/tlog-checkpoint in a c2sp.org/signed-note.
 """
 
 import base64
+import bisect
 import hashlib
 import itertools
 import pathlib
@@ -26,6 +28,11 @@ except ImportError:
         return ZstdDecompressor().decompressobj()
 
 
+ERASED = re.compile(rb'\{"sequence":\d+,"round":\d+,(?:"time":"[-\dT:.Z]*",)? *"erased":"([A-Za-z\d+/]{43}=)[A-Za-z]{10}"\}\n')
+RECORD = re.compile(rb'\{"sequence":\d+,"round":\d+,"time":"[^"]*","node":\d+,"client\w*":"(?:[^"\\]|\\.)*","client_sequence":\d+,'
+                    rb'"timestamp":-?\d+,"json":\{"anel_erased":\[((?:,?\[\d+,\d+\])+)\],"reason":"')
+
+
 def fail(label, why):
     sys.exit(f"{label}: {why}")
 
@@ -40,7 +47,8 @@ def root_of(frontier):
 
 def add_leaf(frontier, size, line):
     """Extends the frontier of a tree that has `size` leaves."""
-    frontier.append(hashlib.sha256(b"\0" + line).digest())
+    erased = ERASED.fullmatch(line)
+    frontier.append(base64.b64decode(erased[1]) if erased else hashlib.sha256(b"\0" + line).digest())
     while size % 2 == 1:
         frontier[-2:] = [root_of(frontier[-2:])]
         size //= 2
@@ -152,12 +160,25 @@ def names_in(folder):
     return [names[number] for number in sorted(names)]
 
 
-def verify(folder, heads_folder, public_key):
+def note_erasures(unrecorded, sequence, line):
+    """Keeps the sorted list of erased messages that no record has named yet."""
+    if ERASED.fullmatch(line):
+        unrecorded.append(sequence)
+    record = RECORD.match(line) if unrecorded else None
+    for first, last in re.findall(rb"(\d+),(\d+)", record[1]) if record else []:
+        named = slice(bisect.bisect_left(unrecorded, int(first)), bisect.bisect_right(unrecorded, int(last)))
+        for one in unrecorded[named]:
+            print(f"erased: sequence {one}, as recorded in sequence {sequence}")
+        del unrecorded[named]
+
+
+def verify(folder, heads_folder, public_key, allows_erased=False):
     """Returns the first and last sequence that are proven, or exits."""
     tree_first, heads = read_heads(heads_folder, public_key)
     if (folder / "output.txt").exists():
         fail("COULD NOT BE CHECKED", f"{folder} has an output.txt, so it is not an excerpt")
     first = last = None
+    unrecorded = []
     for name in names_in(folder):
         for line in lines_of(folder / name):
             if first is None and line.startswith(b"Container "):
@@ -170,21 +191,27 @@ def verify(folder, heads_folder, public_key):
                 first, first_line = last, line
                 frontier = [] if first == tree_first else read_frontier(heads, first - 1, first - tree_first)
             add_leaf(frontier, last - tree_first, line)
+            note_erasures(unrecorded, last, line)
             if last in heads and root_of(frontier) != heads[last][0]:
                 fail("NOT AS SIGNED", f"a message was changed, at or before sequence {last}")
     if last not in heads:
         fail("COULD NOT BE CHECKED", f"no head ends at sequence {last}" if last else f"{folder} has no messages")
+    if unrecorded:
+        why = "erased without a signed record: sequences " + ", ".join(map(str, unrecorded))
+        if not allows_erased:
+            fail("NOT AS SIGNED", why)
+        print(f"not verified: {why}")
     connect_heads(heads, tree_first, first, last)
     print("excerpt: from %s to %s" % tuple(one.partition(b'"time":"')[2][:27].decode() for one in (first_line, line)))
     return first, last
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 4:
+    if len(sys.argv) < 4 or sys.argv[4:] not in ([], ["--allow-erased"]):
         sys.exit(__doc__)
-    excerpt, signed_heads, key_file = map(pathlib.Path, sys.argv[1:])
+    excerpt, signed_heads, key_file = map(pathlib.Path, sys.argv[1:4])
     try:
-        proven = verify(excerpt, signed_heads, key_file.read_text(encoding="ascii"))
+        proven = verify(excerpt, signed_heads, key_file.read_text(encoding="ascii"), len(sys.argv) > 4)
     except (OSError, ValueError, ZstdError) as error:
         fail("COULD NOT BE CHECKED", error)
     print("clean: this excerpt proves sequences %d to %d, with none missing" % proven)

@@ -38,6 +38,7 @@ export class Reader {
         for (const [sequence, round, time, node, payload, cursor, clientId] of rows) {
           if (this.#link.isClosed) return;
           this.#cursor = cursor;
+          if (node === null) continue; // the message was erased
           yield { sequence, round, time, node, payload, cursor, clientId: clientId?.toString() ?? null };
           if (!this.#link.isClosed) this.#name?.commitSoon(cursor);
         }

@@ -148,13 +148,14 @@ void put_sender(Packer& packer, const std::optional<ParsedMessage::ClientFields>
 
 /// Writes a row for each message. Returns false if the round's text cannot be parsed.
 bool put_rows(Packer& packer, LedgerId ledger, const RoundText& round) {
-    MessageParser parser{round};
+    MessageParser parser{round, Erased::keep};  // readers refuse a gap
     while (const auto* parsed = parser.next()) {
         packer.pack_array(9);
         put(packer, parsed->sequence);
         put(packer, round.round);
         put_timestamp(packer, round.wall_us);
-        put(packer, parsed->node);
+        if (parsed->is_erased) packer.pack_nil();
+        else put(packer, parsed->node);
         put(packer, Binary{parsed->payload().value_or("")});
         put(packer, to_text(Cursor{ledger, parsed->sequence, round.hash}));
         put_sender(packer, parsed->client);

@@ -4,9 +4,11 @@
 #include <cstring>
 
 #include "common/protocol/format.hpp"
+#include "common/reading/erased_line.hpp"
 #include "common/text/base64.hpp"
 #include "common/text/escape.hpp"
 #include "common/text/lines.hpp"
+#include "common/text/text_scan.hpp"
 
 namespace anel {
 namespace {
@@ -97,6 +99,15 @@ std::uint64_t RoundText::messages_before(std::size_t bytes) const {
     return messages;
 }
 
+std::uint64_t RoundText::count_erased() const {
+    static const Needle key{erased_key};
+    if (!key.is_in(text)) return 0;
+    std::uint64_t erased = 0;
+    for (MessageParser parser{*this, Erased::keep}; const auto* message = parser.next();)
+        erased += message->is_erased ? 1 : 0;
+    return erased;
+}
+
 std::optional<std::string_view> ParsedMessage::payload() const {
     if (!payload_) payload_ = decode_value(encoded_, is_base64, buffer_);
     if (!payload_) is_malformed_ = true;
@@ -104,16 +115,29 @@ std::optional<std::string_view> ParsedMessage::payload() const {
 }
 
 const ParsedMessage* MessageParser::next() {
-    if (left_ == 0 || message_.is_malformed_) return nullptr;
-    message_.payload_.reset();
-    auto text = rest_;
-    if (!(text.starts_with('{') ? parse_jsonl(text) : parse_classic(text))) return nullptr;
-    message_.sequence = next_;
-    message_.text = rest_.substr(0, rest_.size() - text.size());
-    rest_ = text;
-    next_ = next_.next();
-    --left_;
+    do {
+        if (left_ == 0 || message_.is_malformed_) return nullptr;
+        message_.payload_.reset();
+        auto text = rest_;
+        message_.is_erased = !(text.starts_with('{') ? parse_jsonl(text) : parse_classic(text));
+        if (message_.is_erased && !parse_erased(text = rest_)) return nullptr;
+        message_.sequence = next_;
+        message_.text = rest_.substr(0, rest_.size() - text.size());
+        rest_ = text;
+        next_ = next_.next();
+        --left_;
+    } while (message_.is_erased && erased_ == Erased::skip);
     return &message_;
+}
+
+bool MessageParser::parse_erased(std::string_view& text) {
+    auto line = text.substr(0, text.find('\n') + 1);
+    text.remove_prefix(line.size());
+    message_.client.reset();
+    message_.payload_ = "";
+    std::uint64_t sequence = 0;
+    return hash_of_erased(line) && take_prefix(line, R"({"sequence":)") && take_number(line, sequence) &&
+           sequence == next_.value;
 }
 
 void MessageParser::skip_to(const char* byte) {

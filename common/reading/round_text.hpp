@@ -26,6 +26,7 @@ struct RoundText {
     [[nodiscard]] RoundText without(std::uint64_t messages) const;
     /// Counts the messages that start before the offset `bytes` in the text.
     [[nodiscard]] std::uint64_t messages_before(std::size_t bytes) const;
+    [[nodiscard]] std::uint64_t count_erased() const;
     friend bool operator==(const RoundText&, const RoundText&) = default;
 };
 
@@ -44,6 +45,7 @@ public:
     std::optional<ClientFields> client;
     std::string_view text;      ///< the message's raw lines in the output
     bool is_base64 = false;     ///< true if the payload is base64-encoded rather than escaped
+    bool is_erased = false;     ///< it has only its sequence and its text; see erased_line.hpp
     bool has_old_head = false;  ///< a `jsonl` line of formats 1 to 7, with `container` for `node`, and perhaps no time
 
     /// Returns the original payload. It is decoded lazily, because many readers never need it. If the encoding is
@@ -58,9 +60,12 @@ private:
     mutable bool is_malformed_ = false;
 };
 
+enum class Erased { skip, keep };
+
 class MessageParser {
 public:
-    explicit MessageParser(const RoundText& round) : rest_{round.text}, next_{round.first}, left_{round.count} {}
+    explicit MessageParser(const RoundText& round, Erased erased = Erased::skip)
+        : rest_{round.text}, next_{round.first}, left_{round.count}, erased_{erased} {}
 
     /// Returns the next message, or nullptr if there are no more or the text is malformed.
     [[nodiscard]] const ParsedMessage* next();
@@ -70,6 +75,7 @@ public:
     [[nodiscard]] bool is_whole() const;
 
 private:
+    [[nodiscard]] bool parse_erased(std::string_view& text);
     [[nodiscard]] bool parse_classic(std::string_view& text);
     [[nodiscard]] bool parse_jsonl(std::string_view& text);
     /// @param members  the rest of a `jsonl` line after its timestamp, without the closing brace
@@ -78,6 +84,7 @@ private:
     std::string_view rest_;
     Sequence next_;
     std::uint64_t left_;
+    Erased erased_;
     ParsedMessage message_;
     std::string client_id_;  ///< buffer for a client id that had to be unescaped
 };

@@ -123,8 +123,9 @@ using ReadResult = tl::expected<T, ReadError>;
 /// Returns the error to report when MessageParser cannot parse a round.
 [[nodiscard]] ReadError not_messages(const RoundText& round);
 /// Calls `each(message)` for the messages of a round. Fails with not_messages() if the text contains anything else.
-[[nodiscard]] ReadResult<void> for_each_message(const RoundText& round, const auto& each) {
-    MessageParser parser{round};
+[[nodiscard]] ReadResult<void> for_each_message(const RoundText& round, const auto& each,
+                                                Erased erased = Erased::skip) {
+    MessageParser parser{round, erased};
     while (const auto* message = parser.next()) each(*message);
     if (!parser.is_whole()) return tl::unexpected{not_messages(round)};
     return {};

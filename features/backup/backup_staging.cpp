@@ -111,6 +111,19 @@ private:
         return {};
     }
 
+    /// Checksums cannot tell, because an erasure keeps them. An update must never erase text that the backup has.
+    Result<bool> has_same_old_text() {
+        bool is_same = true;
+        Bytes theirs;
+        const auto compare = [&](BytesView ours, std::uint64_t at) -> Result<void> {
+            theirs.resize(ours.size());
+            is_same = is_same && ANEL_TRY(output_.read(theirs, at)) == ours.size() && as_text(theirs) == as_text(ours);
+            return {};
+        };
+        ANEL_TRY(for_each_chunk(old_.output().text(), {old_file_.base, UINT64_MAX}, compare));
+        return is_same;
+    }
+
     /// Extends the old backup's output.txt. If the source has compressed that file, stages the archive instead.
     Result<void> stage_old_output() {
         const auto read = [&](std::span<std::byte> into, std::uint64_t at) {
@@ -121,7 +134,7 @@ private:
         const auto archive = output_.archive_of(old_file_);
         // Use the archive only if it contains no text from before the ledger was created. Such text may have no
         // checksum, so we could not verify the archive.
-        if (archive && old_file_.base >= old_.view().file.identity().adopted_bytes) {
+        if (archive && old_file_.base >= old_.view().file.identity().adopted_bytes && ANEL_TRY(has_same_old_text())) {
             if (checked_from_.offset > old_file_.base) checked_from_ = end_before(old_file_);
             return copy_whole(*archive, to_.data, archive_name(old_file_.number));
         }

@@ -16,6 +16,8 @@
 #include "common/text/lines.hpp"
 #include "features/backup/claim.hpp"
 #include "features/backup/restore_limit.hpp"
+#include "features/reading/erased_list.hpp"
+#include "features/reading/erased_text.hpp"
 #include "features/repair/backup_commit.hpp"
 #include "features/repair/backup_contents.hpp"
 #include "features/repair/earlier/format_8.hpp"
@@ -150,6 +152,12 @@ private:
         const auto restored = ANEL_TRY(open_to_read(options_.folder));
         report.first_sequence = ANEL_TRY(restored.output.oldest()).base_sequence.next();
         report.files_left_out = sizes_.count_up_to(left_out_);
+        // The list came from the data folder, so it must not make a later erasure destroy what the backup has kept.
+        const auto listed = read_erased(restored.folders).value_or(SequenceSet{});
+        FolderReader reader{options_.folder};
+        if (listed.empty() || !reader.refresh()) return report;
+        report.unerased = ANEL_TRY(find_unerased(reader, listed));
+        ANEL_TRY(write_erasure(restored.folders, erased_list_name, {listed.without(report.unerased)}));
         return report;
     }
 

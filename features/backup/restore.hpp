@@ -8,6 +8,7 @@
 
 #include <sys/types.h>
 
+#include "features/reading/sequence_set.hpp"
 #include "features/repair/repair.hpp"
 
 namespace anel {
@@ -30,6 +31,7 @@ struct RestoreReport : RepairReport {
     explicit RestoreReport(RepairReport adoption) : RepairReport{std::move(adoption)} {}
 
     std::uint64_t files_left_out = 0;  ///< because of `retention_bytes`
+    SequenceSet unerased;              ///< messages that were erased in the original, but not in the backup
     Sequence first_sequence;           ///< the oldest message in the restored folder
 };
 

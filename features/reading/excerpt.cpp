@@ -8,6 +8,7 @@
 #include <span>
 #include <utility>
 
+#include "common/reading/erased_line.hpp"
 #include "common/text/lines.hpp"
 #include "ring/ledger/output/output_file.hpp"
 
@@ -84,7 +85,7 @@ std::optional<RoundText> parse_excerpt_line(std::string_view line) {
     const auto round = take_field(rest, R"("round":)", ',');
     if (!sequence || *sequence == 0 || !round || !rest.ends_with('\n')) return std::nullopt;
     std::optional<WallTime> time;
-    if (rest.starts_with(R"("container":)")) time = 0;
+    if (rest.starts_with(R"("container":)") || hash_of_erased(line)) time = 0;
     if (rest.starts_with(before_time)) {
         rest.remove_prefix(before_time.size());
         time = parse_utc_text(take_until('"', rest));

@@ -111,8 +111,9 @@ ReadResult<ReadBatch> FolderReader::read_after(const Cursor& cursor, std::size_t
     if (bytes == 0 || cursor.sequence >= end()) return batch;
     const Sequence wanted = cursor.sequence.next();
     // The feed delivers a large round in several parts, so avoid rereading it for each part.
-    if (loaded_.empty() || loaded_.back().text.size() < bytes || wanted <= loaded_.back().first ||
-        wanted > loaded_.back().last()) {
+    // It is read again after a second, because some of its messages may have been erased.
+    if (loaded_.empty() || env().now() >= loaded_until_ || loaded_.back().text.size() < bytes ||
+        wanted <= loaded_.back().first || wanted > loaded_.back().last()) {
         const auto entry = ANEL_TRY(round_of(wanted));
         if (entry) ANEL_TRY(load(*entry, bytes));
         if (!entry || loaded_.empty()) return explain(wanted, entry);
@@ -168,6 +169,7 @@ Result<std::optional<Round>> FolderReader::first_round_out_of_order() {
 
 Result<void> FolderReader::load(const IndexEntry& first, std::size_t bytes) {
     loaded_.clear();
+    loaded_until_ = env().now() + std::chrono::seconds{1};
     entries_.assign(1, first);
     const Round last = rounds_->last_round_of(rounds_->file_of(first.round));
     for (Round round = first.round.next(); round <= last; round = round.next()) {

@@ -115,6 +115,7 @@ private:
     std::optional<DurableRounds> rounds_;  ///< unset while the folder is closed
     std::optional<BootId> remote_boot_;    ///< set once another host or VM is seen writing to the folder
     Env::Time check_records_at_;
+    Env::Time loaded_until_;
     std::vector<IndexEntry> entries_;
     std::string text_;
     std::vector<RoundText> loaded_;     ///< these point into `text_`

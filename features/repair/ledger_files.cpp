@@ -1,6 +1,7 @@
 #include "features/repair/ledger_files.hpp"
 
 #include "features/keys/shared_key_files.hpp"
+#include "features/reading/erased_list.hpp"
 #include "features/reading/reader_names.hpp"
 #include "features/repair/backup_contents.hpp"
 #include "ring/ledger/check_start.hpp"
@@ -31,6 +32,7 @@ Result<bool> may_be_of_replica(const Folders& folders) {
 
 Result<void> copy_side_files(const Folders& from, const Folders& to, CopyPurpose purpose, Sequence end) {
     ANEL_TRY(copy_settings(from, to));
+    ANEL_TRY(copy_erased(from, to, end));
     ANEL_TRY(copy_backup_time(from, to));
     // The keys must be copied, because a ring that has no keys accepts any client.
     ANEL_TRY(copy_keys(from, to));

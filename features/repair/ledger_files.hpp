@@ -5,6 +5,7 @@
 //     manifest.*, index/, settings    copied                   copied         copied
 //     clients/, server.*, page.token  copied                   copied         copied
 //     last-backup, last-upload        copied                   copied         copied
+//     erased                          copied                   copied         copied
 //     keys                            copied                   -              copied
 //     readers/                        unless of a replica      copied         copied
 //     replica, newcomer, founder      -                        -              copied

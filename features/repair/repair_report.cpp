@@ -49,6 +49,7 @@ std::string line_of(const VerifyFinding& finding, const RepairReport& report, co
                            : "too old to repair from the journal: ") +
                    finding.text;
         case file_extra: return wrote ? finding.text : finding.line();
+        case unerased:
         case unreadable: return finding.text;
         case accepted_loss:
         case discarded:

@@ -165,7 +165,10 @@ private:
     Result<void> name_archive() {
         const auto hidden = temporary_archive_name(file_.number);
         data_.try_remove(hidden);  // may be left over from a crash
-        if (!ANEL_TRY(archive_->publish(hidden))) return cancelled("another process is compressing the file");
+        auto published = archive_->publish(hidden);
+        if (!published && published.error().error_number == ENOENT)
+            return cancelled("an erasure has removed the archive");
+        if (!ANEL_TRY(std::move(published))) return cancelled("another process is compressing the file");
         // Check for another archive again, because compression takes a while.
         auto named = check_other_archive().and_then([this] { return check_named(plain_, plain_name_); });
         fail_points::pass("archive.before_rename");

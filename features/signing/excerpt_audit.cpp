@@ -12,6 +12,7 @@
 #include "common/text/utc_time.hpp"
 #include "features/signing/audited_heads.hpp"
 #include "features/signing/consistency.hpp"
+#include "features/signing/erasure_audit.hpp"
 #include "features/signing/heads_folder.hpp"
 
 namespace anel::signing {
@@ -31,6 +32,7 @@ public:
     }
 
     void finish() {
+        erasures_.add_to(report_);
         const Sequence last = excerpt_.last;
         if (judged_ < last) {
             report_.differing.push_back(
@@ -68,6 +70,7 @@ private:
         excerpt_.last_us = message.wall_us;
         if (sequence < origin_.first) return note_older(sequence);
         if (tree_) tree_->add(leaf_hash(message.text));
+        if (MessageParser parser{message, Erased::keep}; const auto* parsed = parser.next()) erasures_.take(*parsed);
         while (!heads_.empty() && heads_.front().head.last() == sequence) judge_next_head();
     }
 
@@ -134,7 +137,8 @@ private:
     Sequence judged_;                     ///< the report covers all messages up to this one
     std::optional<Tree> tree_;            ///< the tree of all messages so far, if known
     std::optional<SequenceRange> fault_;  ///< what is wrong with the messages after `judged_`; only its reason is set
-    bool may_have_missed_ = false;        ///< a file could not be read since the last message
+    ErasureAudit erasures_;
+    bool may_have_missed_ = false;  ///< a file could not be read since the last message
 };
 
 /// Whether `name` is the archive of one of the excerpt's plain files, and has the same lines.
@@ -179,8 +183,9 @@ std::string ExcerptReport::contents() const {
 }
 
 Result<ExcerptReport> audit_excerpt(const Excerpt& excerpt, const std::filesystem::path& heads, const PublicKey* key,
-                                    const Progress& progress) {
+                                    const Progress& progress, bool allows_unrecorded) {
     ExcerptReport report;
+    report.heads.allows_unrecorded = allows_unrecorded;
     report.files = excerpt.names.size();
     report.heads.is_of_excerpt = true;
     const auto found = ANEL_TRY(read_heads(heads, key, report.heads));

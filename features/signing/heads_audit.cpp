@@ -13,6 +13,7 @@
 #include "features/reading/folder_reader.hpp"
 #include "features/reading/repair_hint.hpp"
 #include "features/signing/audited_heads.hpp"
+#include "features/signing/erasure_audit.hpp"
 #include "features/signing/heads_folder.hpp"
 #include "features/signing/stray_text.hpp"
 
@@ -26,6 +27,12 @@ public:
         : reader_{reader}, bounds_{bounds}, report_{report}, progress_{progress} {}
 
     void run(const std::vector<HeadFile>& heads) {
+        judge_all(heads);
+        erasures_.add_to(report_);
+    }
+
+private:
+    void judge_all(const std::vector<HeadFile>& heads) {
         const Sequence first = newest().origin.first;
         judged_ = {std::max(first, bounds_.oldest).value - 1};
         report_unsigned_ranges();
@@ -42,7 +49,6 @@ public:
         if (!is_filler(*accounted_, text_end).value_or(false)) report_.bytes_after = text_end - *accounted_;
     }
 
-private:
     [[nodiscard]] const Head& newest() const { return *report_.newest; }
 
     void report_unsigned_ranges() {
@@ -143,10 +149,14 @@ private:
         const auto time = is_jsonl ? utc_text(round.wall_us) : "";
         const auto stamp = is_jsonl ? fmt::format(R"("round":{},"time":"{}")", round.round.value, time) : "";
         bool agrees = true;
-        ANEL_TRY(for_each_message(round, [&](const ParsedMessage& message) {
-            tree_->add(leaf_hash(message.text));
-            agrees = agrees && message.text.substr(message.text.find(',') + 1).starts_with(stamp);
-        }));
+        ANEL_TRY(for_each_message(
+            round,
+            [&](const ParsedMessage& message) {
+                tree_->add(leaf_hash(message.text));
+                agrees = agrees && message.text.substr(message.text.find(',') + 1).starts_with(stamp);
+                erasures_.take(message);
+            },
+            Erased::keep));
         if (agrees) return {};
         return differs(fmt::format(
             "the ledger places sequence {} in round {} at {}, but its line in the output has a different round or time",
@@ -201,9 +211,18 @@ private:
     std::optional<Tree> tree_;                ///< the signed tree up to `judged_`, if known
     std::optional<std::uint64_t> accounted_;  ///< the output offset after message `judged_`, if known
     std::uint64_t text_begin_ = 0;            ///< the offset of the oldest file
+    ErasureAudit erasures_;
     std::string text_;
     Bytes bytes_;
 };
+
+std::string unrecorded_text(const HeadsReport& report) {
+    const auto text = "erased without a signed record: " + report.unrecorded.text();
+    if (report.allows_unrecorded) return text;
+    return text + (report.is_of_excerpt
+                       ? ". If the record comes after this excerpt, check it there, and add --allow-erased"
+                       : ". After a recent erasure, let anel sign catch up");
+}
 
 /// Waits up to two seconds for a replica to reach `last`, because the signer may have read from another machine.
 ReadResult<Bounds> bounds_up_to(FolderReader& reader, Sequence last) {
@@ -248,6 +267,7 @@ std::optional<std::string> HeadsReport::difference() const {
     if (!strays.empty()) return strays.front();
     if (!unreadable.empty()) return unreadable.front();
     if (!differing.empty()) return differing.front().text();
+    if (!allows_unrecorded && !unrecorded.empty()) return unrecorded_text(*this);
     if (is_of_excerpt && !unchecked.empty()) return unchecked.front();
     if (vouched.empty()) return "the folder has none of the messages that these heads cover";
     return std::nullopt;
@@ -255,6 +275,7 @@ std::optional<std::string> HeadsReport::difference() const {
 
 bool HeadsReport::is_inconclusive() const {
     return difference() && refused.empty() && strays.empty() &&
+           (allows_unrecorded || unrecorded.empty() || !differing.empty()) &&
            std::ranges::all_of(differing, &SequenceRange::is_unknown);
 }
 
@@ -306,6 +327,11 @@ std::vector<std::string> describe(const HeadsReport& report) {
     }
     list("as signed", report.vouched, &SequenceRange::text);
     list("not verified", report.unvouched, &SequenceRange::text);
+    list("erased", report.erasures, [](const RecordedErasure& one) {
+        return fmt::format("{}, as recorded in sequence {}", one.sequences.text(), one.record.value);
+    });
+    if (!report.unrecorded.empty())
+        lines.push_back((report.allows_unrecorded ? "not verified: " : "NOT AS SIGNED: ") + unrecorded_text(report));
     if (report.bytes_before > 0) {
         lines.push_back(
             fmt::format("not verified: {} of text before the first message", plural(report.bytes_before, "byte")));

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/base/progress.hpp"
+#include "features/reading/sequence_set.hpp"
 #include "features/signing/head.hpp"
 
 namespace anel::signing {
@@ -22,6 +23,11 @@ struct SequenceRange {
     bool is_unknown = false;  ///< the messages could not be checked, so they may well be as signed
 
     [[nodiscard]] std::string text() const;
+};
+
+struct RecordedErasure {
+    SequenceSet sequences;
+    Sequence record;
 };
 
 struct HeadsReport {
@@ -40,6 +46,9 @@ struct HeadsReport {
     /// out of order.
     std::vector<std::string> strays;
     std::vector<std::string> unreadable;  ///< errors for the files of an excerpt that cannot be read to their end
+    std::vector<RecordedErasure> erasures;
+    SequenceSet unrecorded;  ///< erased messages that no signed record names
+    bool allows_unrecorded = false;
     bool is_of_excerpt = false;
     /// The number of bytes of extra text before the first message and after the last message. Such text is not an
     /// error. It is measured only if the message next to it is signed; unsigned messages are reported in `unvouched`.

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/try.hpp"
+#include "common/reading/erased_line.hpp"
 #include "common/text/lines.hpp"
 
 namespace anel::signing {
@@ -35,6 +36,8 @@ Result<Proof> open_proof(std::string_view text, const PublicKey& key, const Head
     // Serialize the proof and compare, to catch anything that the parser skipped or could not read.
     if (proof.text() != text) return failure(ErrorCode::malformed, "it is not a proof from anel prove");
     proof.head = verified != nullptr && verified->note == rest ? *verified : ANEL_TRY(open_head(rest, key));
+    if (hash_of_erased(proof.leaf))
+        return failure(ErrorCode::malformed, "its message is an erased line, which proves nothing");
     if (!proof.holds()) return failure(ErrorCode::malformed, "its message does not match the one that was signed");
     return proof;
 }
@@ -73,10 +76,13 @@ std::optional<Prover::Range> Prover::next_range() {
 }
 
 ReadResult<void> Prover::take(const RoundText& round) {
-    return for_each_message(round, [&](const ParsedMessage& message) {
-        if (message.sequence == proof_.sequence()) proof_.leaf = message.text;
-        finder_.add(leaf_hash(message.text));
-    });
+    return for_each_message(
+        round,
+        [&](const ParsedMessage& message) {
+            if (message.sequence == proof_.sequence()) proof_.leaf = message.text;
+            finder_.add(leaf_hash(message.text));
+        },
+        Erased::keep);
 }
 
 ReadResult<Proof> Prover::finish() {

@@ -124,7 +124,8 @@ ReadResult<void> Signer::take(const ReadBatch& batch) {
                                   state_.range_bytes >= range_bytes_max || is_an_hour_after(wall_us, state_.wall_us);
         if (begins_range && !is_empty()) ANEL_TRY(end_range());
         grown = state_.tree;
-        ANEL_TRY(for_each_message(round, [&](const ParsedMessage& message) { grown.add(leaf_hash(message.text)); }));
+        ANEL_TRY(for_each_message(
+            round, [&](const ParsedMessage& message) { grown.add(leaf_hash(message.text)); }, Erased::keep));
         std::swap(state_.tree, grown);
         state_.cursor = {state_.cursor.ledger, round.last(), round.hash};
         if (state_.range_bytes == 0) state_.wall_us = wall_us;

@@ -4,10 +4,20 @@
 #include <bit>
 
 #include "common/base/assert.hpp"
+#include "common/reading/erased_line.hpp"
+#include "common/text/base64.hpp"
 
 namespace anel::signing {
 
-Hash leaf_hash(std::string_view leaf) { return sha256({std::string_view{"\0", 1}, leaf}); }
+Hash leaf_hash(std::string_view leaf) {
+    std::string kept;
+    const auto erased = hash_of_erased(leaf);
+    if (!erased || !append_from_base64(kept, *erased) || kept.size() != sizeof(Hash))
+        return sha256({std::string_view{"\0", 1}, leaf});
+    Hash hash;
+    std::ranges::copy(kept, hash.begin());
+    return hash;
+}
 
 Hash node_hash(const Hash& left, const Hash& right) {
     std::array<unsigned char, 1 + 2 * sizeof(Hash)> bytes{1};

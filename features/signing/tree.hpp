@@ -16,6 +16,7 @@ namespace anel::signing {
 using Hash = Sha256;
 
 /// A leaf is a message as it appears in the output: one line in `jsonl`, two in `classic`, with their line feeds.
+/// An erased line has the hash that it carries.
 [[nodiscard]] Hash leaf_hash(std::string_view leaf);
 [[nodiscard]] Hash node_hash(const Hash& left, const Hash& right);
 

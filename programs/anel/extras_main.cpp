@@ -5,6 +5,7 @@
 #include "common/os/optional_program.hpp"
 #include "features/backup/commands/commands.hpp"
 #include "features/command_support/chosen_ring.hpp"
+#include "features/erasure/commands/command.hpp"
 #include "features/monitoring/commands/doctor/command.hpp"
 #include "features/reading/commands/export/command.hpp"
 #include "features/repair/commands/verify.hpp"
@@ -30,6 +31,7 @@ int main(int argc, char** argv) {
                                   prove_command(run_prove),
                                   verify_command(verify_signed),
                                   export_command(run_export),
+                                  erase_command(run_erase),
                                   doctor_command(doctor::check_ledger)};
     for (auto& command : commands) command.group = "Optional";
     return run_command_line(commands, argc, argv);

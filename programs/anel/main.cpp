@@ -8,6 +8,7 @@
 #include "common/os/optional_program.hpp"
 #include "features/backup/commands/commands.hpp"
 #include "features/command_support/chosen_ring.hpp"
+#include "features/erasure/commands/command.hpp"
 #include "features/keys/commands/commands.hpp"
 #include "features/monitoring/commands/commands.hpp"
 #include "features/monitoring/commands/doctor/command.hpp"
@@ -48,9 +49,9 @@ std::vector<Command> all_commands() {
     add("Operator", {doctor_command(nullptr), verify_command(in_extras), repair_command(), reset_command(),
                      key_command(), settings_command(), rotate_command(), prune_command(), reader_command()});
     add("Other", {mirror_command(), demo_command(), completion_command(), help_command()});
-    add("Optional",
-        {gateway_command(find_nodes, in_extras), backup_command(in_extras), restore_command(in_extras),
-         migrate_command(in_extras), export_command(in_extras), sign_command(in_extras), prove_command(in_extras)});
+    add("Optional", {gateway_command(find_nodes, in_extras), backup_command(in_extras), restore_command(in_extras),
+                     migrate_command(in_extras), export_command(in_extras), erase_command(in_extras),
+                     sign_command(in_extras), prove_command(in_extras)});
     return all;
 }
 

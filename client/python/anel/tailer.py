@@ -233,6 +233,8 @@ class Position:
             has_gap = after.sequence - self._cursor.sequence != len(sequences) or sequences != list(expected)
         if has_gap or self._cursor.ledger not in ("", after.ledger):
             raise ValueError("the response does not start at the cursor")
+        if None in map(itemgetter(Message._fields.index("node")), messages):
+            messages = [one for one in messages if one.node is not None]  # the others were erased
         # A wrong clock can put later messages before the start. A name must not pass them.
         since = None if self._is_named else self._since
         received = deque(messages if since is None else (one for one in messages if one.time >= since))

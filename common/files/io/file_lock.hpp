@@ -21,6 +21,7 @@ struct LockRange {
 inline constexpr LockRange whole_file{};
 inline constexpr LockRange new_file_byte{std::numeric_limits<off_t>::max() - 1, 1};
 inline constexpr LockRange compression_byte{std::numeric_limits<off_t>::max() - 2, 1};
+inline constexpr LockRange rewrite_byte{std::numeric_limits<off_t>::max() - 3, 1};
 
 /// Takes an open file description lock (F_OFD_SETLK) without blocking.
 /// Fails with `io_failed` if the file system has no locks.

@@ -228,7 +228,9 @@ Result<void> Folder::move(const std::string& name, const Folder& to) const {
 
 Result<bool> Folder::exchange(const std::string& one, const std::string& other) const {
     const PermissionScope scope{user()};
-    if (::renameat2(fd(), one.c_str(), fd(), other.c_str(), RENAME_EXCHANGE) == 0) return true;
+    const auto swap = [&] { return ::renameat2(fd(), one.c_str(), fd(), other.c_str(), RENAME_EXCHANGE); };
+    if (file_call({.kind = FileCall::rename, .folder = fd(), .name = other.c_str(), .from = one.c_str()}, swap) == 0)
+        return true;
     if (errno == ENOENT) return false;
     return entry_failure("replace", other, errno);
 }

@@ -32,6 +32,8 @@ std::optional<mode_t> prepare_package_modes(const std::filesystem::path& folder)
 }
 
 void print_reservations(const RestoreReport& report, const RestoreFlags& flags) {
+    if (!report.unerased.empty()) fmt::print("erased in the original, but back now: {}\n", report.unerased.text());
+    fmt::print("any later erasure that did not include this backup is undone; repeat it with anel erase\n");
     if (report.files_left_out > 0) {
         fmt::print("left out: {}, with the messages before sequence {}. Keep {}, which still has them\n",
                    plural(report.files_left_out, "old file"), report.first_sequence.value, flags.backup);
@@ -73,6 +75,7 @@ int run_restore(const RestoreFlags& flags) {
                     {"last_sequence", report->last_sequence.value},
                     {"first_sequence", report->first_sequence.value},
                     {"findings", json_of(report->findings)},
+                    {"unerased", report->unerased.list()},
                     {"key_names", clients_in(flags.folder)}});
         return exit_success;
     }

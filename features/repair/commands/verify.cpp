@@ -10,6 +10,8 @@
 #include "features/command_support/moved_folder.hpp"
 #include "features/command_support/progress_line.hpp"
 #include "features/command_support/this_machine.hpp"
+#include "features/reading/erased_list.hpp"
+#include "features/reading/erased_text.hpp"
 #include "features/repair/commands/report_json.hpp"
 #include "features/repair/commands/verify.hpp"
 #include "ring/ledger/markers.hpp"
@@ -41,6 +43,26 @@ void advise_on_backup(VerifyReport& report, const std::string& folder) {
     *report.difference +=
         fmt::format(": run anel backup {}; if the data folder is lost, run anel restore --accept-loss {} DATA_FOLDER",
                     renew, folder);
+}
+
+/// A routine update copies the list of erased messages, but leaves the text that a backup has, so that is no fault there.
+void check_erasures(const Folders& folders, VerifyReport& report) {
+    const auto find_left = [&]() -> ReadResult<SequenceSet> {
+        auto left = ANEL_TRY(read_erasure(folders, erasing_name)).sequences;
+        const auto listed = ANEL_TRY(read_erased(folders));
+        FolderReader reader{folders.path};
+        if (!listed.empty() && reader.refresh()) left.add(ANEL_TRY(find_unerased(reader, listed)));
+        return left;
+    };
+    const auto left = find_left();
+    if (left && left->empty()) return;
+    report.add({.kind = FindingKind::unerased,
+                .is_fault = !left || !report.is_backup,
+                .text = left ? fmt::format("the erasure of {} is not finished here", left->text()) : left.error().text,
+                .hint = !left              ? ""
+                        : report.is_backup ? "run anel erase for the data folder again, with --also"
+                                           : "run the anel erase command again"});
+    if (report.findings.back().is_fault) report.difference = report.findings.back().line();
 }
 
 int verify_checksums(const VerifyFlags& flags) {
@@ -84,6 +106,7 @@ Result<VerifyReport> verify_with_settings(const std::string& folder, VerifyScope
         report.add({.text = settings.error().cause, .hint = settings.error().hint.text});
         report.difference = report.findings.back().line();
     }
+    if (!report.difference) check_erasures(folders, report);
     return report;
 }
 
@@ -166,6 +189,10 @@ Command verify_command(const Run<VerifyFlags>& verify_signed) {
         command.add("--heads", &flags->heads, "Also check the messages against the signed heads in DIR", "DIR");
     heads.needs = "--public-key";
     heads.excludes = {"--journal"};
+    command
+        .add("--allow-erased", &flags->allows_erased,
+             "Accept erased messages without a signed record, as in an excerpt that ends before it")
+        .needs = "--heads";
     auto& proof =
         command.add("--proof", &flags->proof, "Check only this proof from anel prove, and print its message", "FILE");
     proof.needs = "--public-key";

@@ -23,6 +23,7 @@ struct VerifyFlags {
     std::string heads;
     std::string proof;
     std::optional<std::string> from;
+    bool allows_erased = false;
     bool journal = false;
     bool quiet = false;
     bool json = false;

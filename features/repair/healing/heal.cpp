@@ -6,6 +6,7 @@
 #include "common/files/users/privilege.hpp"
 #include "common/reading/cursor.hpp"
 #include "common/reading/source.hpp"
+#include "features/reading/erased_list.hpp"
 #include "features/repair/damage.hpp"
 #include "features/repair/healing/heal_steps.hpp"
 #include "features/repair/surviving_manifest.hpp"
@@ -113,6 +114,8 @@ Result<HealReport> heal(const HealOptions& options) {
     auto ledger = open_to_heal(options, folders, source);
     HealReport report{.obstacle = ANEL_TRY(damage_in(ledger))};
     if (report.obstacle || !ledger->mark) return report;
+    const auto lock = options.dry_run ? File{} : ANEL_TRY(lock_out_rewrites(ledger->folders));
+    ANEL_TRY(source.keep_erasures_of(ledger->folders));
     // The journal only adds evidence. The verifier reports any damage to it.
     auto taken = LedgerSnapshot::take(ledger->view(), ledger->output);
     const auto snapshot = taken ? std::move(*taken) : LedgerSnapshot{ledger->view(), ledger->output, ledger->mark};
@@ -130,6 +133,7 @@ Result<std::vector<StoredKey>> heal_new_ledger(const LedgerView& view, const Che
                                                const HealOptions& options, HealReport& report) {
     auto source = ANEL_TRY(open_heal_source(options));
     ANEL_TRY(check_same_ring(view.id(), source, options));
+    ANEL_TRY(source.keep_erasures_of(view.folders));
     const auto manifest = ANEL_TRY(read_manifest(view.folders.anel));
     auto output = ANEL_TRY(OutputReader::open_as(manifest, view.folders));
     const LedgerSnapshot snapshot{view, output, mark};

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "features/reading/erased_list.hpp"
+#include "features/reading/erased_text.hpp"
 #include "features/repair/damage.hpp"
 #include "features/repair/surviving_manifest.hpp"
 #include "ring/ledger/opened_ledger.hpp"
@@ -45,19 +47,24 @@ std::vector<StoredKey> HealSource::keys() const {
     return keys;
 }
 
-ReadAt HealSource::text() const {
-    return [this](std::span<std::byte> into, std::uint64_t at) -> Result<std::size_t> {
-        std::size_t got = output_->read(into, at).value_or(0);
-        for (auto one = journal_text_.upper_bound(at); one != journal_text_.end(); ++one) {
-            const auto& [end, record] = *one;
-            const std::uint64_t begin = std::max(at, end - record.size());
-            if (begin - at > got) break;
-            const auto piece = as_bytes(record).last(end - begin).first(std::min(end, at + into.size()) - begin);
-            std::ranges::copy(piece, into.subspan(begin - at).begin());
-            got = std::max(got, begin - at + piece.size());
-        }
-        return got;
-    };
+Result<void> HealSource::keep_erasures_of(const Folders& healed) {
+    erased_ = ANEL_TRY(read_erased(healed));
+    return {};
+}
+
+ReadAt HealSource::text() const { return with_erasures(std::bind_front(&HealSource::read_stored, this), erased_); }
+
+Result<std::size_t> HealSource::read_stored(std::span<std::byte> into, std::uint64_t at) const {
+    std::size_t got = output_->read(into, at).value_or(0);
+    for (auto one = journal_text_.upper_bound(at); one != journal_text_.end(); ++one) {
+        const auto& [end, record] = *one;
+        const std::uint64_t begin = std::max(at, end - record.size());
+        if (begin - at > got) break;
+        const auto piece = as_bytes(record).last(end - begin).first(std::min(end, at + into.size()) - begin);
+        std::ranges::copy(piece, into.subspan(begin - at).begin());
+        got = std::max(got, begin - at + piece.size());
+    }
+    return got;
 }
 
 }  // namespace anel

@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 
+#include "features/reading/sequence_set.hpp"
 #include "features/repair/surviving_journal.hpp"
 #include "ring/ledger/output/output_reader.hpp"
 
@@ -15,6 +16,8 @@ public:
     /// Reads the folder as a salvage does, so it needs no intact manifest, checkpoint or journal. Fails with
     /// `folder_unusable` if it has no ledger, and with `unsupported` or `io_failed`.
     [[nodiscard]] static Result<HealSource> open(const std::filesystem::path& path);
+    /// Makes text() erase what the healed folder has erased. Fails like read_erased().
+    [[nodiscard]] Result<void> keep_erasures_of(const Folders& healed);
 
     [[nodiscard]] const std::filesystem::path& path() const { return folders_.path; }
     [[nodiscard]] LedgerId id() const { return journal_.identity.id; }
@@ -28,7 +31,10 @@ public:
     [[nodiscard]] std::vector<StoredKey> keys() const;
 
 private:
+    [[nodiscard]] Result<std::size_t> read_stored(std::span<std::byte> into, std::uint64_t at) const;
+
     Folders folders_;
+    SequenceSet erased_;
     SurvivingJournal journal_;
     std::map<std::uint64_t, std::string_view> journal_text_;  ///< keyed by the offset at which the text ends
     std::optional<OutputReader> output_;

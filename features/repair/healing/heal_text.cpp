@@ -6,7 +6,7 @@
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/io/durable_file.hpp"
 #include "features/repair/healing/heal_steps.hpp"
-#include "features/retention/disk_space.hpp"
+#include "features/repair/healing/rotated_copy.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 #include "ring/ledger/output/output_writer.hpp"
 #include "ring/ledger/output/removals.hpp"
@@ -26,18 +26,21 @@ public:
         if (!model || !model->valid()) model = data_.open_file(output_name);
         auto permissions = ANEL_TRY(std::move(model));
         auto copy = ANEL_TRY(NewFile::create_like(permissions, data_, {.kind = "archive", .name = name_}));
-        ANEL_TRY(write_text(copy));
+        const RotatedCopy target{data_, name_, bytes_, healing_.is_backup};
+        const auto fill = [&](Bytes& text, std::uint64_t at) {
+            healing_.progress("healing", at, bytes_);
+            return read_intact(text, file_.base + at);
+        };
+        ANEL_TRY(target.write(copy, fill));
         ANEL_TRY(check_copy(copy));
         // Keep the original unless checksums prove that the copy has everything of value. A gap's checksum does not,
         // because it may describe an accepted loss. A round that the copy lacks may have moved within the original.
         if (!plan_.is_missing && (plan_.has_extra || plan_.replaces_gap || plan_.unhealable))
             ANEL_TRY(set_aside(healing_.ledger.folders(), name_));
-        if (!healing_.is_backup) return plan_.is_missing ? fill_gap(copy) : exchange(copy);
-        // A network share can neither exchange two files nor replace one that is open.
+        if (plan_.is_missing && !healing_.is_backup) return fill_gap(copy);
         permissions = {};
         healing_.ledger.close_rotated_files();
-        ANEL_TRY(copy.replace(name_));
-        return true;
+        return target.put_in_place(copy);
     }
 
 private:
@@ -58,25 +61,6 @@ private:
         return {};
     }
 
-    Result<void> write_text(NewFile& copy) const {
-        ArchiveEncoder encoder;
-        Bytes text;
-        std::uint64_t written = 0;
-        for (std::uint64_t at = 0; at < bytes_; at += text.size()) {
-            healing_.progress("healing", at, bytes_);
-            text.resize(std::min<std::uint64_t>(archive_frame_bytes, bytes_ - at));
-            ANEL_TRY(read_intact(text, file_.base + at));
-            const BytesView stored = is_archive() ? ANEL_TRY(encoder.frame(text)) : BytesView{text};
-            // Like compression, leave space for the ring, and avoid one large sync that would stall the journal's.
-            if (!healing_.is_backup && written + 2 * stored.size() > disk_space_at(data_).available)
-                return failure(ErrorCode::disk_full, "a copy of it would take more than half of the free space");
-            ANEL_TRY(copy.append({stored}));
-            copy.start_write_back({written, written + stored.size()});
-            written += stored.size();
-        }
-        return is_archive() ? copy.append({encoder.table()}) : Result<void>{};
-    }
-
     /// The text was read a second time for the copy, and may have changed in between.
     Result<void> check_copy(const File& file) const {
         std::optional<ArchiveReader> archive;
@@ -90,17 +74,6 @@ private:
             if (at < plan_.is_intact.size() && (!plan_.is_intact[at] || copy.has(part))) return {};
             return modified_externally("the text changed while it was being copied", "try again");
         });
-    }
-
-    /// Unlike a rename, an exchange fails if retention has deleted the file. The hidden name is one that the next
-    /// compression cleans up if we are killed.
-    Result<bool> exchange(NewFile& copy) const {
-        const auto hidden = fmt::format(".archive.{:016x}.new", env().random());
-        ANEL_TRY(copy.publish(hidden));
-        auto exchanged = data_.exchange(hidden, name_);
-        data_.try_remove(hidden);
-        if (exchanged) ANEL_TRY(data_.sync());
-        return exchanged;
     }
 
     /// Retention deletes files in order. If an older file still exists once the copy has its name, or if no removal of

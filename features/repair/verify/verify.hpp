@@ -40,6 +40,7 @@ enum class FindingKind {
     sessions,         ///< the sessions in the journal and the checkpoint are inconsistent
     incomplete,       ///< a backup is missing part of its listed contents
     unreadable,       ///< a file has a block that the disk cannot read (bad_blocks.hpp)
+    unerased,         ///< an erasure was interrupted, or has not reached this backup
     damaged,          ///< verification could not continue
 };
 

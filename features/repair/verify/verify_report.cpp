@@ -46,7 +46,7 @@ std::string_view name_of(FindingKind kind) {
                                "file_expired",  "differs",         "changed",        "unchecked",    "lost",
                                "accepted_loss", "appended",        "trailing",       "discarded",    "index_differs",
                                "index_lost",    "word_index",      "sessions",       "incomplete",   "unreadable",
-                               "damaged"};
+                               "unerased",      "damaged"};
     static_assert(names.size() == static_cast<std::size_t>(FindingKind::damaged) + 1);
     return names[static_cast<std::size_t>(kind)];
 }

@@ -142,7 +142,7 @@ Result<signing::ExcerptReport> make_excerpt(const ExcerptRequest& request, const
     ANEL_TRY(copy_heads(heads, target));
     const auto excerpt = ANEL_TRY(open_excerpt(request.target));
     if (!excerpt) return failure(ErrorCode::io_failed, request.target.string() + " was changed during the export");
-    return signing::audit_excerpt(*excerpt, request.target / excerpt_heads_folder, nullptr, progress.callback());
+    return signing::audit_excerpt(*excerpt, request.target / excerpt_heads_folder, nullptr, progress.callback(), true);
 }
 
 int copy_and_audit(const ExcerptRequest& request) {
@@ -160,8 +160,10 @@ int copy_and_audit(const ExcerptRequest& request) {
         difference = difference.value_or("messages are missing at its start or end");
     if (difference)
         return fail("export", "the exported messages do not match their signed heads: " + *difference, exit_incomplete);
-    fmt::print("To audit: anel verify {} --heads {} --public-key KEY\n", request.target.string(),
-               (request.target / excerpt_heads_folder).string());
+    const auto& unrecorded = report->heads.unrecorded;
+    if (!unrecorded.empty()) fmt::print("erased, with no record in this excerpt: {}\n", unrecorded.text());
+    fmt::print("To audit: anel verify {} --heads {} {}--public-key KEY\n", request.target.string(),
+               (request.target / excerpt_heads_folder).string(), unrecorded.empty() ? "" : "--allow-erased ");
     for (const auto& line : covering->lacking) fail("export", line, exit_incomplete);
     return covering->lacking.empty() ? exit_success : exit_incomplete;
 }

@@ -130,11 +130,14 @@ private:
         std::vector<std::string> leaves;
         Tailer tailer{*request_.log.source, {.start = first, .last = head.last()}};
         const auto take = [&](const RoundText& round) {
-            return for_each_message(round, [&](const ParsedMessage& message) {
-                const bool is_wanted = leaves.size() < wanted.size() && wanted[leaves.size()] == message.sequence;
-                if (is_wanted) leaves.emplace_back(message.text);
-                tree.add(signing::leaf_hash(message.text), is_wanted);
-            });
+            return for_each_message(
+                round,
+                [&](const ParsedMessage& message) {
+                    const bool is_wanted = leaves.size() < wanted.size() && wanted[leaves.size()] == message.sequence;
+                    if (is_wanted) leaves.emplace_back(message.text);
+                    tree.add(signing::leaf_hash(message.text), is_wanted);
+                },
+                Erased::keep);
         };
         ANEL_TRY(read_all(tailer, "proving", take));
         if (tree.size() != head.size || tree.finish() != head.root) {

@@ -4,6 +4,7 @@
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
+#include "common/reading/erased_line.hpp"
 #include "common/reading/tailer.hpp"
 #include "common/text/lines.hpp"
 #include "common/text/plural.hpp"
@@ -41,6 +42,8 @@ int prove_message(const ProveFlags& flags) {
     if (!heads) return fail("prove", heads.error());
     const auto proof = make_proof(*chosen->source, {std::move(heads->list), heads->covering, {sequence}});
     if (!proof) return fail("prove", proof.error().text, read_exit_code(proof.error()));
+    if (hash_of_erased(proof->leaf))
+        return fail("prove", fmt::format("sequence {} was erased", sequence), exit_incomplete);
     if (flags.json) print_json_line({{"sequence", sequence}, {"proof", proof->text()}});
     else fmt::print("{}", proof->text());
     return exit_success;

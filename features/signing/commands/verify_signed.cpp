@@ -50,12 +50,17 @@ Result<signing::PublicKey> public_key_from(const std::string& given) {
 
 nlohmann::json heads_as_json(const signing::HeadsReport& report) {
     const auto& newest = report.newest;
+    auto erasures = nlohmann::json::array();
+    for (const auto& [sequences, record] : report.erasures)
+        erasures.push_back({{"sequences", sequences.list()}, {"record", record.value}});
     return {{"count", report.heads},
             {"origin", json_of(newest ? std::optional{newest->origin.text()} : std::nullopt)},
             {"last_sequence", json_of(newest ? std::optional{newest->last().value} : std::nullopt)},
             {"vouched", ranges_as_json(report.vouched)},
             {"unvouched", ranges_as_json(report.unvouched)},
             {"differing", ranges_as_json(report.differing)},
+            {"erased", erasures},
+            {"erased_without_record", report.unrecorded.list()},
             {"refused", report.refused},
             {"unchecked", report.unchecked},
             {"strays", report.strays},
@@ -130,7 +135,8 @@ std::vector<std::string> excuse_missing_secrets(VerifyReport& report) {
 }
 
 int verify_excerpt(const VerifyFlags& flags, const Excerpt& excerpt, const signing::PublicKey& key) {
-    const auto report = signing::audit_excerpt(excerpt, flags.heads, &key, ProgressLine{"verify"}.callback());
+    const auto report =
+        signing::audit_excerpt(excerpt, flags.heads, &key, ProgressLine{"verify"}.callback(), flags.allows_erased);
     if (!report) return fail("verify", "--heads " + report.error().message(), exit_usage);
     const auto difference = report->heads.difference();
     if (flags.json) {
@@ -169,8 +175,9 @@ int audit_folder(const VerifyFlags& flags, const std::string& folder, const sign
     }
     if (!report) return fail("verify", report.error().message(), exit_usage);
     auto lines = excuse_missing_secrets(*report);
-    const auto heads = signing::audit_heads(folder, flags.heads, key, ProgressLine{"verify"}.callback());
+    auto heads = signing::audit_heads(folder, flags.heads, key, ProgressLine{"verify"}.callback());
     if (!heads) return fail("verify", "--heads " + heads.error().message(), exit_usage);
+    heads->allows_unrecorded = flags.allows_erased;
     std::ranges::move(signing::describe(*heads), std::back_inserter(lines));
     const bool is_inconclusive = heads->is_inconclusive() && (is_lost || !report->difference);
     const AuditOutcome audit{.difference = heads->difference(),

@@ -10,6 +10,7 @@
 #include "common/files/io/env.hpp"
 #include "common/files/io/fail_points.hpp"
 #include "common/files/io/stored_bytes.hpp"
+#include "common/hash/crc32c.hpp"
 #include "common/text/plural.hpp"
 #include "ring/ledger/output/unreadable.hpp"
 
@@ -63,6 +64,12 @@ Result<void> OutputWriter::write(std::string_view text, std::uint64_t offset) {
     const File& handle = file->handle;
     const std::uint64_t at = offset - one.base;
     const auto bytes = as_bytes(text);
+    if (is_rotated(offset)) {
+        // A node that was paused must not undo an erasure, which changes the text but keeps its CRC.
+        Bytes there(bytes.size());
+        const bool is_whole = handle.read(there, at).value_or(0) == there.size();
+        if (is_whole && as_text(there) != text && crc32c(there) == crc32c(bytes)) return {};
+    }
     // In tests, split the write in two so that a failure can be injected halfway through.
     const std::size_t cut = fail_points::hook != nullptr ? bytes.size() / 2 : 0;
     if (cut > 0) {

@@ -155,6 +155,9 @@ class Guides(unittest.TestCase):
     def test_the_search_guide_works_as_written(self):
         self.play(*sessions("search"))
 
+    def test_the_erase_guide_works_as_written(self):
+        self.play(*sessions("erase"))
+
     def test_the_http_guide_works_as_written(self):
         self.places["http://localhost:8090"] = self.enterContext(Gateway(self.ring)).url
         self.play(*sessions("http"), '$ anel read --raw\nhello, ring\none\ntwo\n{"id":1}\n{"id":2}\n')

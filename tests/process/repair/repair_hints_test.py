@@ -30,6 +30,7 @@ NOT_DAMAGED = {
         ".anel.new .unfinished .anel-rotate.<key>",
     "is never read, or only by a reader that checks it": ".keep .anel.old-1 .anel-mirror",
     "is written only by the off-site script, and holds no messages": ".anel/last-upload .anel/offsite-damaged .offsite",
+    "exists only after an erasure, and process.erasure.erase damages it": ".anel/erased .anel/erasing",
     "is only shown as a warning": ".anel/backup-failures/<name>",
     "can only let retention delete a file that is due": ".anel/may-remove",
     "belongs to a ring on several machines": ".anel/replica .anel/new-rotation .anel/founder .anel/newcomer .anel/moved "

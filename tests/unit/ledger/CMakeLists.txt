@@ -3,6 +3,7 @@ add_executable(unit_ledger
   ${unit}/retention/archive_test.cpp
   ${unit}/repair/verify_test.cpp
   ${unit}/backup/backup_update_test.cpp
+  ${unit}/erasure/erasure_test.cpp
   checkpoint_test.cpp
   codec_test.cpp
   crash_test.cpp
@@ -35,7 +36,7 @@ add_executable(unit_ledger
 target_link_libraries(unit_ledger PRIVATE ring_extras fail_points simulated_disk)
 list(APPEND in_memory $<TARGET_FILE:unit_ledger>)
 set(cases --run_test=!crashes:!power_cuts:!disk_faults:!@backups:!@updates)
-foreach(folder ledger backup keys reading repair retention)
+foreach(folder ledger backup erasure keys reading repair retention)
   anel_test(${folder} SANITIZED ASAN TSAN COMMAND ${in_memory} ${cases} -- tests/unit/${folder}/)
 endforeach()
 anel_test(ledger.on_disk TIER full COMMAND unit_ledger ${cases})

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <set>
 
+#include "common/files/io/system_calls.hpp"
 #include "tests/unit/intercept.hpp"
 #include "tests/unit/temporary_folder.hpp"
 
@@ -175,7 +176,8 @@ BOOST_FIXTURE_TEST_CASE(the_signer_refuses_an_unusable_state_file, SignerFixture
     }
     const auto good = read_whole(path).value();
     const auto is_refused = [&](const std::string& text, std::string_view why) {
-        return replace_file(path, text) && refusal().find(why) != std::string::npos;
+        return replace_file(Folder::open_parent_of(path).value(), path.filename(), text) &&
+               refusal().find(why) != std::string::npos;
     };
     BOOST_TEST(is_refused(old, "signer.state is older than"));
     BOOST_TEST(is_refused(old.substr(0, old.find("\n\n")) + good.substr(good.find("\n\n")), "damaged"));

@@ -10,6 +10,7 @@ import pathlib
 import shutil
 import unittest
 
+from tests.support.erasure import files_with
 from tests.support.process import BINARIES, SEED, Ring, main
 from tests.support.ring import request_text
 from tests.verification.chaos.campaign import Campaign, freeze, output_of, settings_for
@@ -19,7 +20,7 @@ from tests.verification.chaos.snapshot import Snapshot
 
 class OneFolder(Campaign):
     KINDS = ("crash", "take_snapshot", "put_back", "put_back_under_sleeper", "backup", "restore", "start_backup",
-             "start_old_folder", "foreign_ring", "restore_damaged", "salvage")
+             "start_old_folder", "foreign_ring", "restore_damaged", "salvage", "erase")
 
     def __init__(self, ring, seed):
         super().__init__(ring, seed)
@@ -84,6 +85,25 @@ class OneFolder(Campaign):
             os.unlink(f"{other.data}/.anel/ledger")
             self.run_ok("repair", "--adopt", "--accept-loss", other.data, *self.chance.choice([[], ["--from", self.backups[-1]]]))
 
+    def erase(self):
+        """In a restored copy, because the judge knows no erasures. A retry of the erased text must store nothing."""
+        self.run_ok("rotate")
+        self.backup()
+        before = self.retry_keyed(self.ring)
+        victim = self.chance.choice(self.keyed)
+        with Ring(BINARIES, 1, settings={"ANEL_FORMAT": "jsonl"}) as other:
+            other.stop()
+            shutil.rmtree(other.data)
+            self.run_ok("restore", self.backups[-1], other.data)
+            other.start()
+            other.wait_healthy()
+            self.run_ok("erase", other.data, "--sequence", str(before[victim]), "--reason", "chaos", "--yes")
+            other.stop()
+            self.run_ok("repair", "--adopt", other.data, "--from", self.backups[-1])
+            other.start()
+            assert self.retry_keyed(other) == before, "an erasure has changed the idempotency keys"
+            assert not files_with(f'"{victim}"'.encode(), other.data), f"{victim!r} has come back"
+
     def went_back(self, is_adopted=False):
         self.events.append(WentBack(output_of(self.data), is_adopted))
         self.swapped(self.data)
@@ -145,7 +165,7 @@ def run(seed, turns, mode="strict"):
     print(f"the operator on one folder: seed {seed}", flush=True)
     with Ring(BINARIES, nodes=3, settings=settings_for(seed) | {"ANEL_MODE": mode}, feeds=True) as ring:
         campaign = OneFolder(ring, seed)
-        campaign.run(campaign.deal(turns) if turns else ["put_back", "restore", "start_backup", "restore_damaged", "salvage", "put_back"])
+        campaign.run(campaign.deal(turns) if turns else ["put_back", "restore", "start_backup", "restore_damaged", "salvage", "erase", "put_back"])
 
 
 class Operator(unittest.TestCase):

@@ -188,12 +188,11 @@ std::vector<Bytes> outputs() {
 
 void read_list_of_files(BytesView input) {
     data().write(".anel/manifest.2", input);
-    static_cast<void>(read_manifest(data().folders.anel.get()));
+    static_cast<void>(read_manifest(data().folders.anel));
 }
 std::vector<Bytes> lists_of_files() {
     for (std::uint64_t number = 2; number < 5; ++number) {
-        require(write_manifest_entry(data().folders.anel.get(), {.number = number}).has_value(),
-                "an entry can be written");
+        require(write_manifest_entry(data().folders.anel, {.number = number}).has_value(), "an entry can be written");
     }
     return {data().read(".anel/manifest.2")};
 }

@@ -22,6 +22,7 @@
 #include "features/command_support/progress_line.hpp"
 #include "features/reading/commands/export/command.hpp"
 #include "features/reading/commands/export/export_folder.hpp"
+#include "features/reading/erased_list.hpp"
 #include "features/reading/folder_reader.hpp"
 #include "features/retention/change_gate.hpp"
 #include "features/search/node_search.hpp"
@@ -183,6 +184,10 @@ private:
             }
             const auto begin = row_begin(flags_.row_format(), last, entry->round, entry->wall_us);
             if (ANEL_TRY(target_.has_line(file, begin))) return {};
+            // An erased message may have no row.
+            const auto erased =
+                ANEL_TRY(read_erased(reader_.folders())).first_from(manifest_.file(file).base_sequence.next());
+            if (erased && *erased <= manifest_.after(file).base_sequence) return {};
         }
         const auto first = manifest_.file(std::min(file, manifest_.back().number)).base_sequence.next();
         return read_failure(
@@ -248,7 +253,7 @@ private:
                 rows.clear();
                 for (const auto& part : parts) {
                     ANEL_TRY(writer.append(rows, part));
-                    count += part.count;
+                    count += part.count - (writer.is_verbatim(part) ? 0 : part.count_erased());
                 }
                 ANEL_TRY(take(rows));
                 return {};

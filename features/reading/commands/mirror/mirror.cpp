@@ -11,6 +11,8 @@
 #include "common/files/io/state_lock.hpp"
 #include "common/files/users/privilege.hpp"
 #include "common/text/lines.hpp"
+#include "features/reading/erased_list.hpp"
+#include "features/reading/erased_text.hpp"
 
 namespace anel::command {
 namespace {
@@ -101,8 +103,10 @@ ReadResult<bool> Mirror::update() {
     }
     state_->cursor = cursor;
     ANEL_TRY(remove_before(oldest));
+    ANEL_TRY(follow_erasures());
     budget_ = update_bytes_max;
     const auto copied = ANEL_TRY(copy_files(*text_end));
+    if (copied == Copied::differs && ANEL_TRY(read_erased(reader_.folders())) != erased_) return false;
     if (copied == Copied::differs) ANEL_TRY(set_aside("differs from the ledger's output"));
     else if (state_->bytes >= saved_bytes_ + unsaved_bytes_max) ANEL_TRY(save());
     return copied == Copied::all;
@@ -118,6 +122,8 @@ ReadResult<bool> Mirror::has_same_history() {
 Result<void> Mirror::set_aside(std::string_view why) {
     state_.reset();
     oldest_ = complete_ = 0;
+    erased_ = {};
+    erased_version_ = {};
     // Clear the saved state before moving any files. Otherwise, if we crashed midway, the next run would treat the
     // remaining files as valid.
     ANEL_TRY(save());
@@ -140,6 +146,32 @@ Result<void> Mirror::set_aside(std::string_view why) {
                       (path_ / aside).string()));
     ANEL_TRY(into.sync());
     return target_.sync();
+}
+
+Result<void> Mirror::follow_erasures() {
+    const auto version = reader_.folders().anel.find(erased_list_name).value_or(FileStatus{});
+    const auto changed_ns = reader_.folders().anel.times_of(erased_list_name).value_or(FileTimes{}).changed_ns;
+    if (std::pair{version.inode, changed_ns} == erased_version_) return {};
+    auto listed = ANEL_TRY(read_erased(reader_.folders()));
+    // The folder's own file may not have been rewritten yet.
+    const auto read = with_erasures(reader_.output().text(), listed);
+    for (const auto& text : ANEL_TRY(locate_listed(reader_, listed.without(erased_)))) {
+        auto copy = ANEL_TRY(target_.open_file(rotated_name(text.file.number), O_RDWR | O_NOFOLLOW));
+        if (!copy.valid() && text.file.number == state_->file)
+            copy = ANEL_TRY(target_.open_file(output_name, O_RDWR | O_NOFOLLOW));
+        if (!copy.valid()) continue;
+        Bytes right;
+        const auto patch = [&](BytesView there, std::uint64_t at) -> Result<void> {
+            right.resize(there.size());
+            right.resize(ANEL_TRY(read(right, text.file.base + at)));
+            return as_text(right) == as_text(there) ? Result<void>{} : copy.write({right}, at, "mirror.write");
+        };
+        for (const auto& range : text.ranges) ANEL_TRY(for_each_chunk(copy.reader(), range, patch));
+        ANEL_TRY(copy.sync());
+    }
+    erased_ = std::move(listed);
+    erased_version_ = {version.inode, changed_ns};
+    return {};
 }
 
 Result<Mirror::Copied> Mirror::copy_files(std::uint64_t end) {
@@ -187,10 +219,11 @@ Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string
     }
     Bytes text;
     Bytes there;
+    const auto read = std::min(right, size) < wanted ? with_erasures(output.text(), erased_) : ReadAt{};
     for (right = std::min(right, size); right < wanted; right += text.size()) {
         if (budget_ == 0) return Copied::some;
         text.resize(std::min({chunk_bytes, budget_, (right < size ? size : wanted) - right}));
-        text.resize(ANEL_TRY(output.read(text, file.base + right)));
+        text.resize(ANEL_TRY(read(text, file.base + right)));
         // A round can become durable in the journal just before its text reaches the output file, so retry later.
         if (text.empty() && output.end_of(number) > end) return Copied::some;
         if (text.empty()) break;

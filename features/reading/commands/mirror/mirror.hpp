@@ -5,11 +5,12 @@
 #include <functional>
 
 #include "features/reading/folder_reader.hpp"
+#include "features/reading/sequence_set.hpp"
 
 namespace anel::command {
 
 /// The mirror contains the durable text of the output files, uncompressed and under the same names. Mirrored text is
-/// never overwritten. If it does not match the ledger, the files are moved to a new subfolder.
+/// overwritten only to erase a message. If it does not match the ledger, the files are moved to a new subfolder.
 ///
 /// The process can be killed at any time. Only one process can use a target at a time.
 class Mirror {
@@ -50,6 +51,8 @@ private:
     [[nodiscard]] ReadResult<bool> has_same_history();
     /// Moves all mirrored files to a new folder, and resets the state.
     [[nodiscard]] Result<void> set_aside(std::string_view why);
+    /// Erases what the data folder has listed as erased since the last call.
+    [[nodiscard]] Result<void> follow_erasures();
     /// @param end  the end offset of the durable output
     [[nodiscard]] Result<Copied> copy_files(std::uint64_t end);
     /// Compares the mirrored file `name` with output file `number`, and appends any missing text.
@@ -66,6 +69,8 @@ private:
     Folder target_;
     Warn warn_;
     std::optional<State> state_;  ///< unset if the target has no valid state file for this ledger
+    SequenceSet erased_;
+    std::pair<std::uint64_t, std::int64_t> erased_version_;  ///< the inode and change time of that list
     std::uint64_t saved_bytes_ = 0;
     std::uint64_t oldest_ = 0;      ///< the mirror contains no files before this one
     std::uint64_t complete_ = 0;    ///< files up to this one have been verified as complete since startup

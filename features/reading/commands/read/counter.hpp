@@ -18,6 +18,7 @@ public:
         return {};
     }
     ReadResult<bool> add_whole(const RoundText& round) override {
+        if (round.count_erased() > 0) return false;
         count_ += round.count;
         return true;
     }

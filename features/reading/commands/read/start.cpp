@@ -40,19 +40,27 @@ ReadResult<bool> seek_to_last(ReadOptions& options, FilteredSource& source, std:
     const bool has_limit = named != nullptr || search.since != 0 || search.offset != 0 || is_removed;
     const Sequence lowest = has_limit ? std::max(bounds.first, named != nullptr ? *named : Sequence{}) : bounds.oldest;
     const bool all_pass = source.filter().passes_all() && search == Search{};
+    // Only the lines as they are in the file show an erased message, and only `jsonl` can have one.
+    const bool counts_lines = !is_jsonl(bounds.format) || (options.format == RowFormat::text && !options.is_short &&
+                                                           !options.only_counts && !options.counts_values);
     Sequence begin = std::max(lowest, last.next());
     Tailer tailer{source, {.start = begin, .search = search, .last = Sequence{begin.value - 1}}};
     for (std::uint64_t range = count; count > 0 && begin > lowest; range *= 2) {
         range = std::min(range, begin.value - lowest.value);
         const Sequence end{begin.value - 1};
         begin.value -= range;
-        if (all_pass) {
+        if (all_pass && counts_lines) {
             count -= range;
             continue;
         }
-        ANEL_TRY(await([&](auto wait) { return tailer.start(wait); }));
+        const auto started = await([&](auto wait) { return tailer.start(wait); });
         tailer.skip_to(begin);
-        const auto found = ANEL_TRY(last_matches(options, source, tailer, end, count));
+        auto matches = started.and_then([&](bool) { return last_matches(options, source, tailer, end, count); });
+        if (!matches && all_pass) {  // the read itself reports the error, after the messages before it
+            selection.start = begin;
+            return range >= count;
+        }
+        const auto found = ANEL_TRY(std::move(matches));
         count -= found.size();
         if (count == 0) begin = found.front();
     }
