@@ -192,7 +192,7 @@ class Rings(SigningTest):
         with Ring(BINARIES, 1, settings={"ANEL_FORMAT": "jsonl"}, keys=["writer"]) as ring:
             ring.wait_healthy()
             self.run_ok("send", "--nodes", ring.addresses(), "--key", ring.key_file("writer"), SECRET.decode())
-            erase = ["erase", ring.data, "--sequence", 1, "--reason", "why", "--yes"]
+            erase = ["erase", ring.data, "--grep", "hunter2", "--reason", "why", "--yes"]
             self.assert_fails(run(*erase), 1, "cannot store the record.*key")
             self.run_ok("verify", ring.data)
             self.run_ok(*erase, "--key", ring.key_file("writer"))
