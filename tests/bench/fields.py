@@ -23,7 +23,8 @@ def shop_events(file, count):
     for number in range(count):
         event = {"type": chance.choice(TYPES), "actor": f"u{chance.randrange(50_000):07}", "name": chance.choice(NAMES),
                  "shop": f"s{chance.randrange(480):04}", "order": {"id": chance.randrange(10**9), "cents": chance.randrange(10**5)},
-                 "items": [{"sku": f"{chance.getrandbits(32):08x}", "count": chance.randrange(1, 4)} for _ in range(chance.randrange(6))],
+                 "items": [{"sku": f"{chance.getrandbits(32):08x}", "count": chance.randrange(1, 4)}
+                           for _ in range(chance.randrange(6))],
                  "path": f"/products/{chance.randrange(10**5)}"}
         written = json.dumps(event) if number % 2 else json.dumps(event, separators=(",", ":"), ensure_ascii=False)
         yield written.encode() + b"\n"
@@ -69,7 +70,8 @@ def measured(place, turns):
     if not shutil.which("micromamba"):
         raise peers.NotHere("DuckDB needs micromamba")
     duckdb = str(from_conda("duckdb", "duckdb-cli=1.5.1") / "duckdb")
-    with rings.shared(place, 1, events.SETTINGS) as plain, rings.shared(place, 1, events.SETTINGS | {"ANEL_COMPRESS": "zstd"}) as packed:
+    with rings.shared(place, 1, events.SETTINGS) as plain, rings.shared(place, 1,
+                                                                        events.SETTINGS | {"ANEL_COMPRESS": "zstd"}) as packed:
         for file in range(FILES):
             text = b"".join(shop_events(file, EVENTS_OF_A_FILE // (50 if place.quick else 1)))
             for ring in plain, packed:
@@ -87,7 +89,8 @@ def measured(place, turns):
 
 
 def rows():
-    return [Row("fields", "selecting and counting 200 MB of events by field, in CPU time", lambda place, turns, _: measured(place, turns),
+    return [Row("fields", "selecting and counting 200 MB of events by field, in CPU time", lambda place, turns,
+                _: measured(place, turns),
                 events.at_most(("one rare value in plain files, against DuckDB", "rare plain", 0.15),
                                ("the same in archives", "rare archived", 0.05),
                                ("a value that half of the events have, in plain files", "half plain", 0.5),

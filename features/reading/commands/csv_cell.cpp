@@ -87,7 +87,9 @@ std::optional<std::string> take_exact_cell(std::string_view& text) {
     const bool is_base64 = text.substr(1).starts_with(base64_mark);
     std::string bytes;
     for (std::size_t at = 1; at < text.size(); ++at) {
-        if (text[at] == '"' && !text.substr(++at).starts_with('"')) {
+        const bool is_quote = text[at] == '"';
+        if (is_quote) ++at;
+        if (is_quote && !text.substr(at).starts_with('"')) {
             text.remove_prefix(at);
             if (!is_base64) return bytes;
             std::string decoded;

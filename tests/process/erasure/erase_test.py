@@ -50,8 +50,10 @@ class Erasing(WithSecrets):
         self.assertIn("erased 4 messages in 3 files; recorded as sequence 13\n", printed)
         self.assertRegex(printed, "Out of reach: other backups.*\n.*guessable secret must still be changed")
         left = [*KEPT, RECORD]
-        for options, expected in (([], left), (["-n", 3], left[-3:]), (["--count", 3], left[:3]), (["--exclude", "note 1"], left[1:6] + left[8:]),
-                                  (["--cursor", cursor], left[2:]), (["--grep", "erased", "-B", 2], left[-2:]), (["--sequence", 3], [])):
+        for options, expected in (([], left), (["-n", 3], left[-3:]), (["--count", 3], left[:3]),
+                                  (["--exclude", "note 1"], left[1:6] + left[8:]),
+                                  (["--cursor", cursor], left[2:]), (["--grep", "erased", "-B", 2], left[-2:]),
+                                  (["--sequence", 3], [])):
             self.assert_reads(self.ring, options, expected)
         self.assertEqual(self.run_on_sources(self.ring, "-c")[:2], (0, b"9\n"))
         self.assertEqual(self.run_on_sources(self.ring, "-c", "--sequence", 3)[:2], (1, b"0\n"))
@@ -113,7 +115,8 @@ class Erasing(WithSecrets):
         self.start("mirror", self.data, stopped)
         expected = self.run_ok("read", self.data)
         for target in running, stopped:
-            wait_until(lambda target=target: b"".join(path.read_bytes() for path in sorted(target.glob("output.0*"))) == expected, "it follows")
+            wait_until(lambda target=target: b"".join(path.read_bytes() for path in sorted(target.glob("output.0*"))) == expected,
+                       "it follows")
             self.assertEqual(files_with(SECRET, target), [])
 
     def test_healing_from_an_older_backup_does_not_bring_it_back(self):
@@ -171,7 +174,8 @@ class Backups(WithSecrets):
             self.update(*options)
             self.assertEqual(self.run_ok("read", self.backup, "--raw"), lines([*EVENTS, RECORD]))
         restored = self.workdir / "restored"
-        self.assertRegex(self.run_ok("restore", self.backup, restored).decode(), "back now: sequences 3, 6, 9, 12\n.*later erasure.* is undone")
+        self.assertRegex(self.run_ok("restore", self.backup, restored).decode(),
+                         "back now: sequences 3, 6, 9, 12\n.*later erasure.* is undone")
         self.run_ok("verify", restored)
         self.assertEqual(self.erase("--sequence", 1, "--also", self.backup, "--yes")[0], 1)
         self.assertEqual(self.run_ok("read", self.backup, "--grep", SECRET.decode(), "-c"), b"4\n")

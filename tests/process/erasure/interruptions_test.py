@@ -38,7 +38,8 @@ class Interruptions(ReadingTest):
                 secret = self.new_secret()
                 self.run_ok("backup", "--update", self.ring.data, self.backup)
                 erase = self.erasing(secret, "--also", self.backup)
-                first = subprocess.run(["strace", "-qo", os.devnull, "-e", f"trace={calls}", "-e", f"inject={calls}:signal=KILL:when={step}",
+                first = subprocess.run(["strace", "-qo", os.devnull, "-e", f"trace={calls}", "-e",
+                                        f"inject={calls}:signal=KILL:when={step}",
                                         ANEL, *erase], capture_output=True, check=False)
                 with self.subTest(calls=calls, step=step):
                     self.run_ok(*erase)

@@ -130,7 +130,8 @@ class Commands(ReadingTest):
 
     def test_csv_has_the_rings_fields_and_keeps_numbers_bare(self):
         times = [row["time"] for row in json_rows(self.read("--json").encode())]
-        self.assertEqual(self.read("--where", "actor=u123", "--csv", "@sequence, @time,@day,@client,@sender,type,cents,tags").split("\n"),
+        self.assertEqual(self.read("--where", "actor=u123", "--csv",
+                                   "@sequence, @time,@day,@client,@sender,type,cents,tags").split("\n"),
                          ['"\'@sequence","\'@time","\'@day","\'@client","\'@sender","type","cents","tags"',
                           f'1,"{times[0]}","{times[0][:10]}","orders/eu","orders","refund",-450,',
                           f'3,"{times[2]}","{times[2][:10]}","orders","orders","\'=login",,"[""a"",1]"', ""])
@@ -162,7 +163,8 @@ class Commands(ReadingTest):
                              (["--where", "@client=x"], "only an event's fields"), (["--where", "@timestamp=1"], "write @@timestamp"),
                              (["--csv"], "needs a list of fields"), (["--csv", "a,,b"], "one or more names"),
                              (["--csv", "@clinet"], "the ring's fields are"), (["--count-by", "a,b"], "one field"),
-                             (["--count-by", "a", "--csv", "a"], "takes no fields"), (["--csv", "a", "--json"], "cannot be used with")):
+                             (["--count-by", "a", "--csv", "a"], "takes no fields"),
+                             (["--csv", "a", "--json"], "cannot be used with")):
             self.assert_fails(run("read", self.ring.data, *options), 2, why)
         self.ring.write([b'{"@timestamp":1}'])
         self.assertEqual(self.read("--where", "@@timestamp=1", "-c"), "1\n")

@@ -64,7 +64,8 @@ class Reports(SigningTest):
     def test_any_change_to_the_rows_fails(self):
         last = self.rows[self.rows.rindex(b'\n"20') + 1:]
         for rows, why in ((self.rows.replace(b",104\n", b",105\n"), "row 2 of rows.csv is not what was signed as sequence 4"),
-                          (self.rows.replace(b",125\n", b",1250\n"), "row 9 of"), (self.rows + last, "row 10 of rows.csv has no proof"),
+                          (self.rows.replace(b",125\n", b",1250\n"), "row 9 of"),
+                          (self.rows + last, "row 10 of rows.csv has no proof"),
                           (self.rows.removesuffix(last), "row 9 of"), (self.rows.replace(b'"cents"', b'"euros"'), "row 1 of"),
                           (self.rows.replace(b'"', b""), "the header"), (b"", "the header")):
             self.assert_fails(self.verify(rows=rows), 1, why)
