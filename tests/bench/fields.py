@@ -70,8 +70,8 @@ def measured(place, turns):
     if not shutil.which("micromamba"):
         raise peers.NotHere("DuckDB needs micromamba")
     duckdb = str(from_conda("duckdb", "duckdb-cli=1.5.1") / "duckdb")
-    with rings.shared(place, 1, events.SETTINGS) as plain, rings.shared(place, 1,
-                                                                        events.SETTINGS | {"ANEL_COMPRESS": "zstd"}) as packed:
+    compressing = events.SETTINGS | {"ANEL_COMPRESS": "zstd"}
+    with rings.shared(place, 1, events.SETTINGS) as plain, rings.shared(place, 1, compressing) as packed:
         for file in range(FILES):
             text = b"".join(shop_events(file, EVENTS_OF_A_FILE // (50 if place.quick else 1)))
             for ring in plain, packed:
@@ -89,8 +89,8 @@ def measured(place, turns):
 
 
 def rows():
-    return [Row("fields", "selecting and counting 200 MB of events by field, in CPU time", lambda place, turns,
-                _: measured(place, turns),
+    return [Row("fields", "selecting and counting 200 MB of events by field, in CPU time",
+                lambda place, turns, _: measured(place, turns),
                 events.at_most(("one rare value in plain files, against DuckDB", "rare plain", 0.15),
                                ("the same in archives", "rare archived", 0.05),
                                ("a value that half of the events have, in plain files", "half plain", 0.5),

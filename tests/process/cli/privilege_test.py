@@ -31,11 +31,12 @@ COMMANDS = [
     "sign data --signing-key signing.key --heads out/heads --until-end",
     "prove 1 data --heads out/heads --timeout 0", "verify data --heads out/heads --public-key signing.key.pub",
     "backup data out/backup", "backup --update data out/backup", "repair data --from out/backup",
+    "erase data --sequence 1 --reason test --also out/backup --timeout 0.01 --yes",
     "key list data", "key new bob data --out out/bob", "key remove alice data",
     "reader list data", "reader remove old data", "settings data --retention-days 30 --yes",
     "prune data --retention-bytes 64K", "repair data", "up data --nodes 1 --clients 0 --feed-base-port 0", "aneld",
     "repair data --adopt", "migrate data out/a out/b", "reset data --yes", "restore out/backup data"]
-NEED_NODES = ("send", "gateway", "rotate", "demo", "status", "doctor")
+NEED_NODES = ("send", "gateway", "rotate", "demo", "status", "doctor", "erase")
 ENDLESS = ("demo", "mirror", "up", "aneld")
 
 

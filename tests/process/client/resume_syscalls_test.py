@@ -52,7 +52,7 @@ class SystemCalls(ResumeTest):
         for number, file in (3, "app.log"), (4, "tea.state"):
             sender = self.start_traced("-e", f"inject=fdatasync:error=EIO:when={number}", mode=resume)
             self.assertNotEqual(sender.wait(), 0)
-            self.assertRegex(self.stderr(), f"cannot sync .*{file}: Input/output error")
+            self.assertRegex(self.stderr(), f"cannot sync .*{file}( to disk)?: Input/output error")
             self.assertEqual(self.ring.output().messages, [])
         self.send(mode=resume)
         self.assert_all()

@@ -31,7 +31,8 @@ class Excerpts(erase_test.WithSecrets):
             self.assertRegex(printed, rb"erased: sequences? .*12, as recorded in sequence 13")
         subprocess.run(["zstd", "-qd", "--rm", self.excerpt / "output.000001.txt.zst"], check=True)
         first, *rest = (self.excerpt / "output.000001.txt").read_bytes().splitlines(keepends=True)
-        forged = first.partition(b'"node"')[0] + b'"erased":"%sDDDDDDDDDD"}\n' % base64.b64encode(hashlib.sha256(b"\0" + first).digest())
+        leaf = base64.b64encode(hashlib.sha256(b"\0" + first).digest())
+        forged = first.partition(b'"node"')[0] + b'"erased":"%sDDDDDDDDDD"}\n' % leaf
         (self.excerpt / "output.000001.txt").write_bytes(b"".join([forged, *rest]))
         for code, _, errors in self.audits():
             self.assertEqual(code, 1)

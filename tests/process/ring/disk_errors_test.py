@@ -57,7 +57,7 @@ class DiskErrors(unittest.TestCase):
             check(self, ring, load)
 
     def test_a_node_exits_if_it_cannot_write_the_output(self):
-        self.failing("output.write=error:EIO", 12, "aneld: cannot write /.*/output.txt: Input/output error",
+        self.failing("output.write=error:EIO", 12, "aneld: cannot write output.txt: Input/output error",
                      "Check the data folder with anel doctor, and restart the node")
 
     def test_a_node_exits_if_it_cannot_sync_the_journal(self):

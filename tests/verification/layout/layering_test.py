@@ -47,7 +47,7 @@ ALLOWED_INCLUDES = {
     f"{FEATURES}/settings": [*BASE, CLI, f"{FEATURES}/replication/engine_address.hpp"],
     f"{FEATURES}/*/commands": [*FOR_PROGRAMS, *BASE, "client", SUPPORT, FEATURES],
     SUPPORT: [*FOR_PROGRAMS, *BASE, f"{FEATURES}/settings", "client"],
-    "programs/aneld": [*BASE, HTTP, FEATURES],
+    "programs/aneld": [*BASE, HTTP, JSON, FEATURES],
     "programs/anel": [*FOR_PROGRAMS, *BASE, "client", "client/tools", SUPPORT, FEATURES, f"{FEATURES}/*/commands"],
     "client": [],  # the library, which people build into their programs
     "client/include": [],
