@@ -40,7 +40,8 @@ ReadResult<SequenceSet> text_in_backup(const std::filesystem::path& backup, cons
     auto found = ANEL_TRY(find_unerased(reader, erased));
     found.add(ANEL_TRY(listed_at_end(backup, erased)));
     found.add(ANEL_TRY(select_to_erase(backup, selection, no_progress)).messages);
-    return found;
+    // A record can be listed if it was named after retention had deleted it from the data folder.
+    return found.without(ANEL_TRY(select_to_erase(backup, {.sequences = found}, no_progress)).records);
 }
 
 }  // namespace

@@ -115,7 +115,7 @@ public:
         for (auto& [backup, sequences] : in_backups_) {
             // An update may have copied some of the text in the meantime.
             const auto listed = ANEL_TRY(read_erased(folders_));
-            const auto copied = ANEL_TRY(select_in_backup(backup));
+            const auto copied = ANEL_TRY(select_in_backup(backup)).messages;
             sequences.add(copied.without(copied.without(listed)));
             ANEL_TRY(erase_in_backup(flags_.folder, backup, sequences, options_));
             progress_.clear();
@@ -161,13 +161,14 @@ private:
         wanted_.add(selected.messages);
         records_ = selected.records;
         // A named message is listed even without its text. A reused segment or a backup may still have that.
-        if (selection_.filter.passes_all() && selection_.period == Search{})
-            wanted_.add(named.without(records_).without(listed_));
+        const bool is_only_named = selection_.filter.passes_all() && selection_.period == Search{};
+        const auto certain = is_only_named ? named.without(records_) : SequenceSet{};
+        wanted_.add(certain.without(listed_));
         for (const auto& backup : flags_.backups) {
-            auto found = ANEL_TRY(select_in_backup(backup));
+            auto [found, records] = ANEL_TRY(select_in_backup(backup));
             wanted_.add(found.within({1}, bounds.end).without(listed_));
-            // An interrupted run may have erased them in one file of two, or have left a temporary file.
-            found.add(named.without(named.without(listed_)));
+            // An interrupted run may have erased them in only one of a file and its archive.
+            found.add(certain.without(certain.without(listed_)).without(records));
             in_backups_.emplace_back(backup, std::move(found));
         }
         if (wanted_.ranges().size() + listed_.ranges().size() <= erased_ranges_max) return {};
@@ -178,9 +179,9 @@ private:
                         erased_ranges_max));
     }
 
-    ReadResult<SequenceSet> select_in_backup(const std::string& backup) {
+    ReadResult<Selected> select_in_backup(const std::string& backup) {
         const auto locked = ANEL_TRY(lock_backup(backup, LockKind::shared, options_.timeout));
-        return ANEL_TRY(select_to_erase(backup, selection_, options_.progress)).messages;
+        return select_to_erase(backup, selection_, options_.progress);
     }
 
     ReadResult<void> check_can_record() {

@@ -118,7 +118,8 @@ class SearchView(ReadingTest):
         self.search("Found 1 message", where="by=José Silva n=1")
         self.search("Found 1 message", where='note="a b=c" n=1 n=2')
         self.search("Found 0 messages where “by” is “José”", where="by=José")
-        self.open(self.ring.search_url(where="n>=1"), "only for equality")
+        self.open(self.ring.search_url(where="n>=1"), "The search failed")
+        self.assertIn("only for equality", self.browser.ask("document.body.innerText"))
 
     def test_a_line_that_is_copied_from_the_view_finds_its_message(self):
         for text, options in ("w98", {}), ("w0", {"whole_words": True}), ("needle", {}), ('"order":59', {"phrase": True}), ("admin", {}):

@@ -182,6 +182,16 @@ class Backups(WithSecrets):
         self.assertEqual(self.erase(*re.search("erase that with (.*)", errors)[1].split(), "--yes")[::2], (0, ""))
         self.assertEqual(files_with(SECRET, self.data, self.backup), [])
 
+    def test_a_record_that_only_the_backup_has_is_never_erased(self):
+        self.erase_ok()
+        self.update()
+        wait_until(lambda: not self.ring.file(3).exists(), "the file with the record is an archive")
+        for number in 1, 2, 3:
+            remove_on_purpose(f"{self.ring.file(number)}.zst")
+        for _ in range(2):
+            self.assertEqual(self.erase("--sequence", "11..13", "--also", self.backup, "--yes")[::2], (0, ""))
+        self.assertEqual(self.run_ok("read", self.backup, "--sequence", "11..13", "--raw"), lines([RECORD]))
+
     def test_a_backup_that_is_away_is_named_until_its_hold_is_removed(self):
         self.update()
         shutil.rmtree(self.backup)
