@@ -200,7 +200,7 @@ int verify_signed(const VerifyFlags& flags) {
                                : audit_folder(flags, target->folder, *key);
     }
     if (flags.proof.empty())
-        return fail("verify", "--public-key needs --heads, --proof or the folder of a report", exit_usage);
+        return fail("verify", "--public-key needs --heads or --proof, or the folder of a report", exit_usage);
     const auto output = flags.json ? ProofOutput::json : flags.quiet ? ProofOutput::nothing : ProofOutput::text;
     return flags.from ? verify_consistency(flags.proof, *flags.from, *key, output)
                       : verify_proof(flags.proof, *key, output);

@@ -277,7 +277,7 @@ class Conventions(WithRing):
         groups = {name: re.findall(r"(?m)^  (\w+)", rows) for name, rows in re.findall(r"(\w+) commands:\n((?:  .*\n)+)", text)}
         self.assertEqual(list(groups), ["Basic", "Operator", "Other", "Optional"])
         self.assertEqual(groups["Basic"], ["up", "send", "watch", "read", "status"])
-        self.assertEqual(groups["Optional"], ["gateway", "backup", "restore", "migrate", "export", "sign", "prove"])
+        self.assertEqual(groups["Optional"], ["gateway", "backup", "restore", "migrate", "export", "erase", "sign", "prove"])
 
     def test_a_misspelt_command_gets_a_suggestion(self):
         for typed, meant in {"stauts": "status", "sned": "send", "keys": "key", "doc": "doctor"}.items():

@@ -75,7 +75,7 @@ class OptionalPrograms(unittest.TestCase):
     def test_the_help_starts_with_the_ring_and_ends_with_the_optional_commands(self):
         commands = anel_commands()
         self.assertEqual(commands[:3], ["up", "send", "watch"])
-        self.assertEqual(commands[-7:], ["gateway", "backup", "restore", "migrate", "export", "sign", "prove"])
+        self.assertEqual(commands[-8:], ["gateway", "backup", "restore", "migrate", "export", "erase", "sign", "prove"])
 
     def test_a_program_in_the_path_or_the_working_directory_is_not_used(self):
         self.assert_refused(self.run_program("anel", "gateway", PATH=BINARIES), "is missing")

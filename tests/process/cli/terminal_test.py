@@ -21,7 +21,7 @@ from tests.support.process import (BINARIES, TIMEOUT, TIMEOUT_MS, Output, Ring, 
                                    output_bytes, push_text, unittest, wait_until)
 
 ANEL = os.path.join(BINARIES, "anel")
-PRINT_NO_DATA = {"migrate", "mirror", "reset", "rotate", "completion", "help", "demo", "gateway"}
+PRINT_NO_DATA = {"erase", "migrate", "mirror", "reset", "rotate", "completion", "help", "demo", "gateway"}
 
 
 def help_of(*words):
