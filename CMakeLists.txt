@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 # The defaults, so that `cmake -B build` gives the programs that people run.
 if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
   set(CMAKE_CXX_FLAGS_RELEASE -O2 CACHE STRING "Flags of the C++ compiler for Release builds")
@@ -10,6 +10,11 @@ if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYP
   set(CMAKE_BUILD_TYPE Release CACHE STRING "Release, Debug, RelWithDebInfo or MinSizeRel" FORCE)
 endif()
 
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16 AND NOT CMAKE_CROSSCOMPILING)
+  message(FATAL_ERROR "Anel needs GCC 16, but ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_VERSION}. See docs/start/install.md. "
+                      "After an upgrade, delete ${CMAKE_BINARY_DIR}, which remembers the compiler.")
+endif()
+
 include(CMakeDependentOption)
 option(ANEL_PROGRAMS "Build aneld and anel; off: only the C++ client library" ${PROJECT_IS_TOP_LEVEL})
 cmake_dependent_option(ANEL_TESTS "Build the tests" ON ANEL_PROGRAMS OFF)
@@ -19,9 +24,11 @@ option(ANEL_WERROR "Treat warnings as errors" OFF)
 set(ANEL_COMMIT "" CACHE STRING "The commit that --version names; empty: git knows it")
 set(ANEL_SANITIZE "" CACHE STRING "Sanitizers, comma separated: address,undefined or thread")
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_C_STANDARD 23)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # we have none, and scanned files cannot be compiled as one
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 50)
@@ -46,8 +53,7 @@ add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 include(GNUInstallDirs)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(zmq REQUIRED IMPORTED_TARGET libzmq)
-# zmq.h needs none of the flags of libzmq's own dependencies. One of them is -isystem, which CMake 3.25 puts in another
-# place from its second run on; then everything that uses ZeroMQ would be compiled again.
+# zmq.h needs none of the flags of libzmq's own dependencies.
 set_target_properties(PkgConfig::zmq PROPERTIES INTERFACE_INCLUDE_DIRECTORIES ${zmq_INCLUDEDIR} INTERFACE_COMPILE_OPTIONS "")
 if(NOT TARGET fmt::fmt)  # a parent project may bring its own
   find_package(fmt REQUIRED)
@@ -109,6 +115,7 @@ if(ANEL_PROGRAMS)
   endblock()
   target_compile_definitions(PkgConfig::xxhash INTERFACE $<$<BOOL:${XXH3_HAS_DISPATCH}>:ANEL_XXH3_DISPATCH>)
   include(common/compile.cmake)
+  include(programs/runtime.cmake)
 endif()
 
 add_subdirectory(common)

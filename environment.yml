@@ -9,9 +9,9 @@ channels:
   - nodefaults
 dependencies:
   # The programs
-  - gxx
+  - gxx >=16
   - binutils
-  - cmake >=3.25
+  - cmake >=4.4
   - make
   - ninja
   - pkg-config

@@ -49,18 +49,27 @@ CMD ["aneld"]
 
 FROM runtime-base AS prebuilt
 COPY LICENSE build/release/bin/anel* /opt/anel/
+COPY LICENSE build/release/lib/anel/* /opt/lib/anel/
 ARG PROGRAMS
 USER root
 RUN [ "$PROGRAMS" != demo ] || rm -f /opt/anel/anel-extras /opt/anel/aneld-nats
 USER anel
 
+FROM mambaorg/micromamba:2 AS micromamba
+
 FROM base AS build
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends g++ cmake ninja-build pkg-config libzmq3-dev cppzmq-dev \
+    && apt-get install -y --no-install-recommends libc6-dev binutils ninja-build pkg-config libzmq3-dev cppzmq-dev \
         libmsgpack-cxx-dev libboost-dev libboost-program-options-dev libfmt-dev libexpected-dev \
         nlohmann-json3-dev libxxhash-dev prometheus-cpp-dev libssl-dev libzstd-dev \
         zlib1g-dev libisal-dev \
     && rm -rf /var/lib/apt/lists/*
+# Debian's compiler and CMake are too old.
+COPY --from=micromamba /bin/micromamba /usr/local/bin/
+COPY --from=micromamba /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
+COPY programs/package/toolchain.sh /toolchain/
+RUN bash /toolchain/toolchain.sh /toolchain g++ cmake && rm -rf /toolchain/cache
+ENV PATH=/toolchain/bin:$PATH
 WORKDIR /src
 COPY LICENSE CMakeLists.txt CMakePresets.json ./
 COPY common common
@@ -84,7 +93,8 @@ RUN head=$(sed 's/^ref: //' /git/HEAD) && hash=$(cat "/git/$head" || grep " $hea
     cmake -DANEL_COMMIT="$(printf %.8s "$hash")" build/release \
     && cmake --build --preset release --target $(ls build/release/bin) \
     && install -D --strip -t /opt/anel build/release/bin/* \
+    && install -D -t /opt/lib/anel build/release/lib/anel/* \
     && install -m 644 -t /opt/anel LICENSE
 
 FROM runtime-base AS runtime
-COPY --from=build /opt/anel/ /opt/anel/
+COPY --from=build /opt/ /opt/

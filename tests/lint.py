@@ -86,6 +86,13 @@ def cover(units, files):
     return chosen
 
 
+@functools.cache
+def clang_tidy():
+    """The start of its command. Without help it would read the standard library of the system's older compiler."""
+    libgcc = subprocess.check_output(["g++", "-print-libgcc-file-name"], text=True)
+    return "clang-tidy-22", "--quiet", f"--extra-arg=--gcc-install-dir={os.path.dirname(libgcc)}"
+
+
 def tidy_commands(units, compilers):
     """One for each target. clang-tidy spends most of its time in the headers of libraries, so it gets the files together."""
     targets = collections.defaultdict(list)
@@ -94,7 +101,7 @@ def tidy_commands(units, compilers):
     for target, files in sorted(targets.items(), key=lambda one: -len(one[1])):
         joined, words = BUILD / f"lint_{target}.cpp", compilers[files[0]]
         joined.write_text("".join(f'#include "{file}"  // NOLINT\n' for file in files), encoding="utf-8")
-        yield ["clang-tidy-19", "--quiet", joined, "--", *words[1:words.index("-o")]]
+        yield [*clang_tidy(), joined, "--", *words[1:words.index("-o")]]
 
 
 def code_in(text):

@@ -24,10 +24,14 @@ jobs:
           : "${IMAGE:?set this repository variable}" "${MAINTAINER:?set this repository variable}"
           grep -qF "project(anel VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt ||
             { echo "The tag $GITHUB_REF_NAME does not match the version in CMakeLists.txt." >&2; exit 1; }
+      - uses: mamba-org/setup-micromamba@v2
       - name: Build on Debian 13
         run: |
-          docker run --rm --env MAINTAINER --volume "$PWD:/anel" --workdir /anel debian:trixie sh -ec '
+          docker run --rm --env MAINTAINER --volume "$PWD:/anel" --workdir /anel \
+            --volume "$(command -v micromamba):/usr/local/bin/micromamba" debian:trixie sh -ec '
+            ./dev install ca-certificates
             ./dev install build package dist
+            PATH=/anel/build/tools/toolchain/bin:$PATH
             git config --global --add safe.directory /anel
             cmake --preset release -DANEL_TESTS=OFF -DANEL_MAINTAINER="$MAINTAINER"
             ./dev dist'

@@ -1,6 +1,6 @@
 # A standalone project that builds against an installed Anel. To use pkg-config instead:
-#   g++ -std=c++20 push.cpp -o push $(pkg-config --cflags --libs anel)
-cmake_minimum_required(VERSION 3.25)
+#   g++ -std=c++23 push.cpp -o push $(pkg-config --cflags --libs anel)
+cmake_minimum_required(VERSION 4.4)
 project(anel_example LANGUAGES CXX)
 find_package(anel 3.0 REQUIRED)
 add_executable(push push.cpp)

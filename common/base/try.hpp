@@ -19,8 +19,7 @@ T value_of(tl::expected<T, E>& found) {
 ///
 ///     const auto slots = ANEL_TRY(segment.slots());
 ///
-/// This relies on statement expressions, a GCC and Clang extension. Do not use it in an aggregate's braces after a
-/// member that has a destructor: GCC 12 leaks that member if the macro returns.
+/// This relies on statement expressions, a GCC and Clang extension.
 #define ANEL_TRY(...)                                  \
     __extension__({                                    \
         auto tried = (__VA_ARGS__);                    \

@@ -78,7 +78,7 @@ set(CPACK_DEBIAN_MAIN_PACKAGE_SUGGESTS restic)
 set(CPACK_DEBIAN_MAIN_PACKAGE_CONTROL_EXTRA ${debian}/conffiles ${debian}/postinst ${debian}/prerm ${debian}/postrm)
 
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME libanel-dev)
-set(CPACK_DEBIAN_LIBRARY_DESCRIPTION "This package has the C++20 client: the static library, its headers, and the
+set(CPACK_DEBIAN_LIBRARY_DESCRIPTION "This package has the C++ client: the static library, its headers, and the
 files for CMake and pkg-config.")
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS "libzmq3-dev, libfmt-dev, libexpected-dev, pkgconf")

@@ -156,6 +156,7 @@ stage_clone() {
         engine_own
         mkdir -p "$stage/build/release/bin"
         cp "$1"/{aneld,anel,aneld-nats,anel-extras} "$stage/build/release/bin/"
+        [ ! -d "$1/../lib" ] || cp -r "$1/../lib" "$stage/build/release/"
     fi
 }
 

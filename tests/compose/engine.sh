@@ -4,6 +4,7 @@
 #   engine_start     uses the engine that answers; as root, installs and starts one if none does. 77: no Docker engine.
 #                    The base image is that of $ANEL_DEBIAN, or else of the release that compose/Dockerfile names.
 #   engine_own       takes the release that this machine runs instead: its programs need an image of the same
+#   engine_micromamba_image   provides the other image that a build from the sources needs
 #   engine_stop      ends the engine started by us, once nobody uses it and nothing runs in it
 #   compose ARGS     `docker compose` or docker-compose 1.29, whichever this machine has; for $compose_limit seconds
 #                    at most, if that is set
@@ -107,6 +108,17 @@ engine_base_image() {
     local archive=$engine_root/build/tools/debian-$release.tar  # for the next engine
     [ -f "$archive" ] || engine_bootstrap "$release" "$archive" || return
     docker import --change 'CMD ["bash"]' "$archive" "$image" >/dev/null
+}
+
+# The published one, or, where no registry can be reached, one with the same two files from this machine.
+engine_micromamba_image() {
+    local image
+    image=$(sed -n 's/^FROM \(.*\) AS micromamba$/\1/p' "$engine_root/compose/Dockerfile")
+    docker image inspect "$image" >/dev/null 2>&1 || timeout 120 docker pull -q "$image" || {
+        echo "engine: no registry answers; making $image from this machine's micromamba"
+        tar --create --dereference --transform 's,.*/micromamba$,bin/micromamba,' --absolute-names "$(command -v micromamba)" \
+            -C / etc/ssl/certs/ca-certificates.crt | docker import - "$image" >/dev/null
+    }
 }
 
 engine_bootstrap() {

@@ -23,6 +23,7 @@ if [ "$1" != --from-sources ]; then
 fi
 stage_clone "$programs"
 engine_start
+[ "$1" != --from-sources ] || engine_micromamba_image
 watch_exits
 
 is_attached() { kill -0 "$attached" || { tail -n 40 "$log"; fail "docker compose up has ended"; }; }

@@ -281,7 +281,7 @@ private:
     StateFile& file_;
     SendState& state_;
     LineSource& source_;
-    AckTimeout timeout_{options_, options_.resume&& options_.file.empty() ? STDIN_FILENO : -1};
+    AckTimeout timeout_{options_, options_.resume && options_.file.empty() ? STDIN_FILENO : -1};
     std::optional<client::Producer> producer_;
     std::size_t piece_bytes_ = 0;
     Sequence last_sequence_;

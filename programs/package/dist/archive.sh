@@ -5,7 +5,7 @@
 choose_processor "$1"
 prefix=$sysroot/usr/local
 
-# Libraries that Debian ships as static archives or headers. We use this machine's release to match its compiler.
+# Libraries that Debian ships as static archives or headers. They are those of this machine's release.
 packaged=(libc6-dev libssl-dev libsodium-dev libzstd-dev zlib1g-dev libxxhash-dev
     libboost-dev libboost-program-options-dev libmsgpack-cxx-dev libexpected-dev nlohmann-json3-dev)
 # The other libraries are built from Debian 13's source packages, in this order. Debian's static libzmq needs Kerberos,
@@ -40,7 +40,7 @@ build_with_cmake() {
     # shellcheck disable=SC2046  # options hold no spaces
     quietly cmake -S "$build/$name" -B "$build/$name/objects" "${cross[@]}" -DCMAKE_BUILD_TYPE=Release \
         -DCMAKE_{C,CXX}_FLAGS_RELEASE="$flags" -DCMAKE_EXE_LINKER_FLAGS="$link_flags" \
-        -DCMAKE_INSTALL_PREFIX=/usr/local -DCMAKE_INSTALL_LIBDIR=lib $(options_of "$name")
+        -DCMAKE_POLICY_VERSION_MINIMUM=3.10 -DCMAKE_INSTALL_PREFIX=/usr/local -DCMAKE_INSTALL_LIBDIR=lib $(options_of "$name")
     DESTDIR=$sysroot quietly cmake --build "$build/$name/objects" --target install
 }
 
@@ -87,7 +87,7 @@ copy_licences() {
     # libboost-dev is only a metapackage.
     cp "$sysroot"/usr/share/doc/libboost1*-dev/copyright "$folder/libboost-dev.copyright"
     for name in "${compiled[@]}"; do cp "$build/$name/debian/copyright" "$folder/$name.copyright"; done
-    cp "/usr/share/doc/gcc-$("$triplet-gcc" -dumpversion)-base/copyright" "$folder/gcc-runtime.copyright"
+    cp /usr/share/doc/libstdc++6/copyright "$folder/gcc-runtime.copyright"
     cp -rL /usr/share/common-licenses "$folder/"
     sed "s/VERSION/$version/g" "$here/licences.txt" >"$folder/README"
 }

@@ -7,6 +7,8 @@ here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 root=$(readlink -f "$here/../../..")
 work=$root/build/static # cached downloads and builds
 dist=$root/build/dist
+toolchain=$root/build/tools/toolchain
+PATH=$toolchain/bin:$PATH
 version=$(sed -n 's/^project(anel VERSION \([^ ]*\).*/\1/p' "$root/CMakeLists.txt")
 # shellcheck source=/dev/null
 release=$(. /etc/os-release && echo "$VERSION_CODENAME")
@@ -31,6 +33,7 @@ choose_processor() {
     arm64) triplet=aarch64-linux-gnu ;;
     *) echo "dist: invalid architecture '$1': must be amd64 or arm64" >&2 && exit 2 ;;
     esac
+    "$root/programs/package/toolchain.sh" "$toolchain" "g++-$triplet"
     processor=$1 archive=anel-$version-linux-$1
     build=$work/$1
     sysroot=$build/sysroot # Debian's headers and libraries for that processor, and those that we compile

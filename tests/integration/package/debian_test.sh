@@ -53,7 +53,7 @@ check_content() {
     done
     strange=$(grep -vE '^(drwxr-xr-x|-rw-r--r--|-rwxr-xr-x) root/root ' "$list" || true)
     [ -z "$strange" ] || fail "owners or modes: $strange"
-    strange=$(sed -n '/^-/s,.* \./,/,p' "$list" | grep -vE '^/(usr/(bin|share|libexec/anel|lib/systemd|lib/python3/dist-packages/anel)/|etc/anel/)' || true)
+    strange=$(sed -n '/^-/s,.* \./,/,p' "$list" | grep -vE '^/(usr/(bin|share|libexec/anel|lib/anel|lib/systemd|lib/python3/dist-packages/anel)/|etc/anel/)' || true)
     [ -z "$strange" ] || fail "outside of its folders: $strange"
 }
 

@@ -16,8 +16,9 @@ cache=$sources/build/systems
 
 say() { printf 'systems: %s\n' "$*"; }
 [ "$(id -u)" -eq 0 ] || { echo "skipped: only root can make a bare root folder"; exit 77; }
+micromamba=$(command -v micromamba) || { echo "skipped: micromamba is not installed"; exit 77; }
 
-# A new root of the release in $root, with git and these sources.
+# A new root of the release in $root, with git, micromamba and these sources.
 prepare() {
     local release=$1 bare=$cache/$1
     mkdir -p "$cache"
@@ -30,6 +31,8 @@ prepare() {
     root=$(mktemp -d "$cache/run.XXXXXX")
     cp -a --reflink=auto "$bare/." "$root"
     cp -L /etc/resolv.conf /etc/hosts "$root/etc/"
+    cp "$micromamba" "$root/usr/local/bin/"
+    cp -L /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/"
     mkdir "$root/srv/anel"
     tar -C "$sources" --exclude=./build --exclude='./shared_data/.anel' --exclude='./shared_data/*' -c . |
         tar -C "$root/srv/anel" -x
@@ -66,10 +69,7 @@ own=$(. /etc/os-release && echo "${VERSION_CODENAME:-}")
 
 # `./dev up` runs beside dpkg, as on an old Ubuntu, and `./dev test` without it, as on Fedora or Arch.
 with_conda() {
-    micromamba=$(command -v micromamba) || { echo "skipped: micromamba is not installed"; exit 77; }
     prepare "$own"
-    cp "$micromamba" "$root/usr/local/bin/"
-    cp -L /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/"
     install -d -o 12345 -g 12345 "$root/home/user"
     echo "$first_ring" >"$root/first_ring.sh"
     # New compilers have new warnings. The headers of glibc are the oldest that an old system gets.

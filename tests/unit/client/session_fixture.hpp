@@ -82,7 +82,7 @@ private:
             if (const auto* run = std::get_if<Settled>(&action)) {
                 ++runs;
                 for (auto at = run->first.value; at <= run->last.value; ++at)
-                    BOOST_TEST(outcomes.emplace(at, run->outcome_of({at})).second, "settled twice: " << at);
+                    BOOST_CHECK_MESSAGE(outcomes.emplace(at, run->outcome_of({at})).second, "settled twice: " << at);
             }
             const auto* send = std::get_if<SendFrame>(&action);
             if (const auto* open = std::get_if<OpenLink>(&action)) links.insert(open->link);

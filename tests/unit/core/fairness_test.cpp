@@ -268,7 +268,8 @@ BOOST_AUTO_TEST_CASE(a_key_gains_no_throughput_by_using_many_client_ids) {
     const auto of_bob = fixture.context.sessions.find("bob")->last.value;
     for (const auto& id : ids) {
         const auto six_times = 6 * fixture.context.sessions.find(id)->last.value;
-        BOOST_TEST((six_times + 20 > of_bob && six_times < of_bob + 20), id << ": " << six_times << " to " << of_bob);
+        BOOST_CHECK_MESSAGE((six_times + 20 > of_bob && six_times < of_bob + 20),
+                            id << ": " << six_times << " to " << of_bob);
     }
 }
 

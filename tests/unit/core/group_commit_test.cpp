@@ -213,7 +213,7 @@ BOOST_AUTO_TEST_CASE(acks_name_the_holder_unless_the_acking_node_is_the_holder) 
 BOOST_AUTO_TEST_CASE(nearby_clients_share_one_append_to_a_slow_replicated_log) {
     for (const auto append : {1ms, 3ms, 8ms, 30ms}) {
         const auto load = run_load(Commit::append, append, {100us, 200us, 300us, 400us, 500us});
-        BOOST_TEST(load.per_round > 4.7, append.count() << " ms: " << load.per_round);
+        BOOST_CHECK_MESSAGE(load.per_round > 4.7, append.count() << " ms: " << load.per_round);
     }
 }
 
@@ -248,8 +248,8 @@ BOOST_AUTO_TEST_CASE(a_round_does_not_wait_for_clients_slower_than_the_replicate
         for (const auto& pauses : {std::vector<Duration>(5, far), {100us, 200us, 300us, far, far + 1ms}}) {
             // Without any wait, a message needs the rest of the append in progress, and its own.
             const auto load = run_load(Commit::append, append, pauses);
-            BOOST_TEST(load.mean_ack_time.count() <= Duration{2 * append}.count(),
-                       append.count() << " ms: " << load.mean_ack_time.count());
+            BOOST_CHECK_MESSAGE(load.mean_ack_time.count() <= Duration{2 * append}.count(),
+                                append.count() << " ms: " << load.mean_ack_time.count());
         }
     }
 }

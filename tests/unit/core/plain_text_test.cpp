@@ -36,7 +36,7 @@ void check_oks(const std::vector<Received>& replies, const std::string& output) 
         if (!std::holds_alternative<TextOk>(reply.reply)) continue;
         lost += count(output, "Mensagem: " + reply.connection.routing_id + "\n") != 1;
     }
-    BOOST_TEST(lost == 0U, lost << " texts were told OK and do not stand in the output once");
+    BOOST_CHECK_MESSAGE(lost == 0U, lost << " texts were told OK and do not stand in the output once");
 }
 
 }  // namespace
@@ -164,7 +164,7 @@ BOOST_AUTO_TEST_CASE(a_busy_node_still_replies_correctly_to_messages_that_it_has
                 if (!error || error->code != RejectCode::busy) continue;
                 wrong += count(fixture.output, "Mensagem: " + reply.connection.routing_id + "\n");
             }
-            BOOST_TEST(wrong == 0U, wrong << " texts were told busy and written");
+            BOOST_CHECK_MESSAGE(wrong == 0U, wrong << " texts were told busy and written");
             BOOST_TEST(replies.size() == said);
         }
     }

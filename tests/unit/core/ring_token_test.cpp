@@ -35,7 +35,7 @@ BOOST_AUTO_TEST_CASE(every_node_gets_to_bid_even_if_the_token_is_always_full) {
     }
     for (std::uint64_t id = 0; id < 3; ++id) {
         const auto acks = ring.replies_at<Ack>(id, "warm");
-        BOOST_TEST(acks.back().last.value > 5U, "node " << id << " got to " << acks.back().last.value);
+        BOOST_CHECK_MESSAGE(acks.back().last.value > 5U, "node " << id << " got to " << acks.back().last.value);
     }
 }
 

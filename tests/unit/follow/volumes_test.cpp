@@ -63,7 +63,7 @@ struct Volumes : NumberedLog {
     void set_mode(const std::string& name, mode_t mode) { BOOST_REQUIRE(::chmod(path(name).c_str(), mode) == 0); }
     void stop_with_error(const std::string& text) {
         const auto error = stop();
-        BOOST_TEST(error.find(text) != error.npos, "the error is: " << error);
+        BOOST_CHECK_MESSAGE(error.find(text) != error.npos, "the error is: " << error);
     }
 };
 

@@ -31,7 +31,7 @@ BOOST_FIXTURE_TEST_CASE(the_slow_disk_warning_persists_between_syncs_and_clears_
     for (int second = 1; second <= 100; ++second) {
         if (second % 12 == 0) replica.stored = replica.received;
         poll();
-        BOOST_TEST(blames_disk() == (second > 8), "after " << second << " s");
+        BOOST_CHECK_MESSAGE(blames_disk() == (second > 8), "after " << second << " s");
     }
     for (int second = 0; second < 8; ++second) {
         replica.stored = replica.received;

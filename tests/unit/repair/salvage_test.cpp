@@ -134,7 +134,7 @@ BOOST_AUTO_TEST_CASE(a_salvage_saves_any_text_that_it_overwrites) {
     BOOST_TEST(ledger.salvage().has(FindingKind::discarded));
     BOOST_TEST((ledger.readable() == from_to(1, 5)));
     BOOST_TEST(
-        content_of(fs::directory_iterator{ledger.folder.path() / ".anel.discarded"} -> path()).starts_with("a note"));
+        content_of(fs::directory_iterator{ledger.folder.path() / ".anel.discarded"}->path()).starts_with("a note"));
 }
 
 BOOST_AUTO_TEST_CASE(a_salvage_rebuilds_a_manifest_that_retention_has_trimmed) {

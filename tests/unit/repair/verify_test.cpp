@@ -177,7 +177,7 @@ BOOST_AUTO_TEST_CASE(bytes_between_rounds_are_checked_even_after_the_journal_is_
     BOOST_TEST(must_verify(folder).exact_from == text.size());
     for (std::size_t at = 0; at < text.size(); ++at) {
         put(output, at, text[at] == '\n' ? ' ' : '\n');
-        BOOST_TEST(must_verify(folder).has(FindingKind::changed), "byte " << at);
+        BOOST_CHECK_MESSAGE(must_verify(folder).has(FindingKind::changed), "byte " << at);
         put(output, at, text[at]);
     }
     BOOST_TEST(!must_verify(folder).difference);

@@ -142,7 +142,7 @@ BOOST_AUTO_TEST_CASE(any_range_of_an_archive_can_be_read_with_or_without_its_see
         for (const std::size_t bytes : {std::size_t{1}, archive_frame_bytes, std::size_t{700'000}}) {
             Bytes got(bytes);
             got.resize(opened.output.read(got, at).value());
-            BOOST_TEST((as_text(got) == ledger.text.substr(at, bytes)), bytes << " bytes at " << at);
+            BOOST_CHECK_MESSAGE((as_text(got) == ledger.text.substr(at, bytes)), bytes << " bytes at " << at);
         }
     }
     ledger.check_whole();
@@ -354,7 +354,7 @@ BOOST_AUTO_TEST_CASE(verify_detects_an_archive_that_is_truncated_or_has_extra_by
     for (const auto& bytes : {std::string{}, packed.substr(0, 20), packed.substr(0, frame - 1),
                               packed.substr(0, packed.size() - 1), packed + "more", packed + packed}) {
         std::ofstream{ledger.archive(1), std::ios::binary} << bytes;
-        BOOST_TEST(ledger.difference() != "", bytes.size() << " bytes");
+        BOOST_CHECK_MESSAGE(ledger.difference() != "", bytes.size() << " bytes");
     }
 }
 

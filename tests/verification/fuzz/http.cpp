@@ -133,7 +133,8 @@ void read_body(BytesView input) {
 std::vector<Bytes> bodies() {
     using namespace std::string_view_literals;
     return inputs({
-        "one\r\n\nthree", R"([1.5e3, "a \" \u00e3", {"b": [true, null]}, []])",
+        "one\r\n\nthree",
+        R"([1.5e3, "a \" \u00e3", {"b": [true, null]}, []])",
         "{\n \"kind\": \"list\",\n \"items\": [ {\"a\": -0} ]\n}\n",
         "\x1f\x8b\x08\0\0\0\0\0\0\x03\x4b\x04\0\x43\xbe\xb7\xe8\x01\0\0\0"sv,  // "a"
     });

@@ -14,7 +14,7 @@ import shutil
 import socket
 import subprocess
 
-from tests.support.harness import REPOSITORY, TIMEOUT, TimedOut, skip_file
+from tests.support.harness import BINARIES, REPOSITORY, TIMEOUT, TimedOut, skip_file
 
 os.environ["PATH"] += ":/usr/sbin:/sbin"
 
@@ -63,8 +63,8 @@ def copy_libraries(program, source, root):
     for name in re.findall(r"(?:Shared library: \[|program interpreter: )(.*)\]", told):
         target = root / (name.lstrip("/") if "/" in name else f"lib/{name}")
         if not target.exists():
-            found = next(path for below in ("lib", "usr/lib")
-                         for path in source.glob(f"{below}/*-linux-gnu/{os.path.basename(name)}"))
+            places = (pathlib.Path(BINARIES).parent, "lib/anel"), (source, "lib/*-linux-gnu"), (source, "usr/lib/*-linux-gnu")
+            found = next(path for top, below in places for path in top.glob(f"{below}/{os.path.basename(name)}"))
             target.parent.mkdir(exist_ok=True)
             shutil.copy(found, target)
             copy_libraries(found, source, root)

@@ -26,7 +26,7 @@ class Dev(unittest.TestCase):
 
     def test_up_says_that_the_build_takes_minutes_and_shows_the_elapsed_time(self):
         folder = self.copy_of_dev()
-        (folder / "CMakeLists.txt").write_text("""cmake_minimum_required(VERSION 3.25)
+        (folder / "CMakeLists.txt").write_text("""cmake_minimum_required(VERSION 4.4)
             project(tiny NONE)
             add_custom_target(aneld COMMAND mkdir -p bin COMMENT "one step")
             add_custom_target(anel COMMAND ln -s /bin/echo bin/anel DEPENDS aneld COMMENT "another step")
@@ -68,13 +68,28 @@ class Dev(unittest.TestCase):
         self.assertEqual(demo ^ everything, {"libnats-dev"})
         self.assertIn("libnats-dev", everything)
 
+    def test_a_tool_that_is_too_old_is_named_with_the_release_that_serves(self):
+        folder, bare = self.bare_debian()
+        for name in "bash", "dirname", "readlink", "awk", "tr", "sort", "sed":
+            (folder / name).symlink_to(shutil.which(name))
+        for versions, missing in ((("c++ (Debian 14.2.0-19) 14.2.0", "cmake version 4.3.4", "v20.19.2"), "g++ 16, cmake 4.4, node 26"),
+                                  (("c++ (GCC) 16.1.1 20260501 (Red Hat 16.1.1-1)", "cmake version 4.10.0", "v9.1.0"), "node 26"),
+                                  (("c++ (conda-forge gcc 17.1.0-1) 17.1.0", "cmake version 3.31.6", "v26.0.0"), "cmake 4.4")):
+            for name, version in zip(("c++", "cmake", "node"), versions):
+                (folder / name).write_text(f"#!/bin/sh\necho '{version}'\necho 'Copyright 99.9'\n")
+                (folder / name).chmod(0o755)
+            done = subprocess.run([folder / "dev", "install", "g++", "cmake", "node"], capture_output=True, text=True, check=False,
+                                  env=bare | {"PATH": str(folder), "DEV_NO_INSTALL": "", "CXX": ""})
+            self.assertEqual(done.returncode, 2)
+            self.assertRegex(done.stderr, rf"\Adev: not installed, or too old: {re.escape(missing)}\. .*micromamba.*\n\Z")
+
     def test_a_test_cannot_install_a_package(self):
         done = dev("install", "no-such-package", DEV_NO_INSTALL="1", CONDA_PREFIX="")
         self.assertEqual((done.returncode, done.stdout), (77 if shutil.which("apt-get") and shutil.which("dpkg-query") else 0, ""))
 
     def test_without_dpkg_dev_continues_and_lists_only_what_is_missing(self):
         path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for name in "bash", "dirname", "readlink", "awk", "tr", "cmake":
+        for name in "bash", "dirname", "readlink", "awk", "tr", "sort", "cmake":
             (path / name).symlink_to(shutil.which(name))
         for name, program in ("python3", sys.executable), ("c++", shutil.which("c++")):  # they find their files by their own paths
             (path / name).write_text(f'#!/bin/sh\nPATH="{os.environ["PATH"]}" exec "{program}" "$@"\n')

@@ -177,7 +177,7 @@ class Layering(unittest.TestCase):
 
     def test_the_sample_command_compiles(self):
         sample = re.search(r"(?s)```cpp\n(.*?)```", (REPOSITORY / FEATURES / "README.md").read_text(encoding="utf-8"))[1]
-        subprocess.run(["g++", "-std=c++20", "-fsyntax-only", "-I.", "-Icommon/include", "-xc++", "-"],
+        subprocess.run(["g++", "-std=c++23", "-fsyntax-only", "-I.", "-Icommon/include", "-xc++", "-"],
                        input=sample, cwd=REPOSITORY, text=True, check=True)
 
     def test_the_ring_folder_holds_only_the_ring(self):

@@ -18,7 +18,7 @@ class Style(unittest.TestCase):
     def test_the_sources_are_formatted(self):
         files = [path for folder in ("common", "ring", "features", "programs", "client", "tests") for path in (REPOSITORY / folder).rglob("*.[ch]pp")]
         self.assertGreater(len(files), 300)
-        self.check(["clang-format-19", "--dry-run", "-Werror", *files], REPOSITORY, "run ./dev format")
+        self.check(["clang-format-22", "--dry-run", "-Werror", *files], REPOSITORY, "run ./dev format")
 
     def test_the_python_package_passes_the_type_checker(self):
         cache = self.enterContext(tempfile.TemporaryDirectory())

@@ -17,7 +17,7 @@ from tests.lint import ROOT
 
 HERE = pathlib.Path(__file__).resolve().parent
 NODE_PROJECT = ROOT / "build/node/lint"
-NODE_TOOLS = {"eslint": "9.39.5", "@eslint/js": "9.39.5", "globals": "16.5.0", "typescript": "5.9.3", "@types/node": "18.19.130"}
+NODE_TOOLS = {"eslint": "10.17.0", "@eslint/js": "10.0.1", "globals": "17.16.0", "typescript": "7.1.2", "@types/node": "26.6.13"}
 
 
 @dataclass
@@ -58,7 +58,7 @@ def for_cpp(files: list[pathlib.Path]) -> Iterator[Command]:
         joined = lint.BUILD / f"new_{number}.cpp"
         joined.write_text("".join(f'#include "{file}"  // NOLINT\n' for file in members), encoding="utf-8")
         only = "|".join(re.escape(f"/{file.relative_to(ROOT)}") for file in members)
-        yield Command(["clang-tidy-19", "--quiet", f"--header-filter=({only})$", joined, "--", *flags], lint.BUILD)
+        yield Command([*lint.clang_tidy(), f"--header-filter=({only})$", joined, "--", *flags], lint.BUILD)
 
 
 def for_python(files: list[pathlib.Path]) -> Iterator[Command]:
@@ -94,5 +94,5 @@ def for_javascript(files: list[pathlib.Path]) -> Iterator[Command]:
         yield Command([tools / "eslint", "--max-warnings=0", *scripts], tree)
     if sources := [file.relative_to(ROOT) for file in sources_among(files) if file.suffix]:
         new = "|".join(re.escape(str(file)) for file in sources)
-        yield Command([tools / "tsc", "--allowJs", "--checkJs", "--strict", "--noEmit", "--target", "es2022", "--module", "nodenext",
+        yield Command([tools / "tsc", "--allowJs", "--checkJs", "--strict", "--noEmit", "--target", "esnext", "--module", "nodenext",
                        *sources], tree, ignored=rf"(?m)^(?!(?:{new})\()\S+\(\d+,\d+\): .*\n(?: .*\n)*")
