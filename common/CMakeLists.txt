@@ -37,7 +37,7 @@ target_link_libraries(common_http PUBLIC common_system PRIVATE Boost::headers Op
 add_library(common_http_client STATIC http/client.cpp)  # only for NATS
 target_link_libraries(common_http_client PUBLIC common_http PRIVATE Boost::headers OpenSSL::SSL)
 # g++ warns falsely about the copy of an address in the resolver of Boost.Asio 1.74.
-target_compile_options(common_http_client PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-array-bounds>)
+target_compile_options(common_http_client PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-array-bounds -Wno-stringop-overflow>)
 
 anel_compile(hot common_json)
 anel_compile(cold common_system common_http common_http_client)
