@@ -20,6 +20,13 @@ from dataclasses import dataclass
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 BUILD = ROOT / "build/lint"
+# These checks came after clang-tidy 19, and apply only to new files.
+LATER_CHECKS = """bitwise-pointer-cast capturing-this-in-member-variable command-processor copy-constructor-mutates-argument
+    default-operator-new-on-overaligned-type derived-method-shadowing-base-method exception-copy-constructor-throws
+    float-loop-counter incorrect-enable-shared-from-this invalid-enum-default-initialization misleading-setter-of-reference
+    nondeterministic-pointer-iteration-order raw-memory-call-on-non-trivial-type std-namespace-modification
+    tagged-union-member-count throwing-static-initialization unchecked-string-to-number-conversion
+    unintended-char-ostream-output""".split()
 
 
 def git(*words, root=ROOT):
@@ -101,7 +108,7 @@ def tidy_commands(units, compilers):
     for target, files in sorted(targets.items(), key=lambda one: -len(one[1])):
         joined, words = BUILD / f"lint_{target}.cpp", compilers[files[0]]
         joined.write_text("".join(f'#include "{file}"  // NOLINT\n' for file in files), encoding="utf-8")
-        yield [*clang_tidy(), joined, "--", *words[1:words.index("-o")]]
+        yield [*clang_tidy(), "--checks=" + ",".join(f"-bugprone-{name}" for name in LATER_CHECKS), joined, "--", *words[1:words.index("-o")]]
 
 
 def code_in(text):

@@ -81,7 +81,7 @@ public:
     [[nodiscard]] Result<void> touch(const std::string& name, std::optional<std::int64_t> modified_ns = {}) const;
 
     /// Makes the entries durable. Triggers the fail point "sync NAME". These two fail only with `sync_failed`.
-    [[nodiscard]] Result<void> sync() const;
+    [[nodiscard]] Result<void> sync() const;  // NOLINT(bugprone-derived-method-shadowing-base-method)
     [[nodiscard]] Result<void> sync_file_system() const;
 
 private:

@@ -56,7 +56,7 @@ def setUpModule():
     PROJECT.mkdir(parents=True)
     # Exact versions keep new releases from changing the result. Those of the module are the oldest that it allows.
     needed = json.loads((REPOSITORY / "client/node/package.json").read_bytes())["dependencies"]
-    versions = {name: version.lstrip("^") for name, version in needed.items()} | {"typescript": "5.9.3", "@types/node": "18.19.130"}
+    versions = {name: version.lstrip("^") for name, version in needed.items()} | {"typescript": "7.1.2", "@types/node": "26.6.13"}
     for name, text in {"package.json": json.dumps({"type": "module", "dependencies": versions}), "shell.js": SHELL,
                        ".npmrc": "audit=false\nfund=false\npackage-lock=false\nprefer-offline=true\n"}.items():
         (PROJECT / name).write_text(text)
