@@ -40,7 +40,7 @@ Result<Bytes> LastBlockReader::read(std::uint64_t begin, std::uint64_t end) cons
 
 Result<bool> LastBlockReader::is_intact(BytesView block) const {
     auto tail = ANEL_TRY(read(hashed_from_, begin_));
-    tail.insert(tail.end(), block.begin(), block.end());
+    tail.append_range(block);
     return XXH3_64bits(tail.data(), tail.size()) == hash_;
 }
 

@@ -24,7 +24,7 @@ public:
         number(static_cast<std::uint8_t>(text.size()));
         append(as_bytes(text));
     }
-    void append(BytesView bytes) { into_.insert(into_.end(), bytes.begin(), bytes.end()); }
+    void append(BytesView bytes) { into_.append_range(bytes); }
 
 private:
     Bytes& into_;

@@ -15,10 +15,8 @@ namespace anel {
 /// The output buffer for msgpack::packer.
 struct ByteSink {
     Bytes bytes;
-    void write(const char* data, std::size_t size) {
-        const auto* first = reinterpret_cast<const std::byte*>(data);
-        bytes.insert(bytes.end(), first, first + size);
-    }
+    /// With insert(), libstdc++ 16 would move the earlier bytes one by one whenever the vector grows.
+    void write(const char* data, std::size_t size) { bytes.append_range(as_bytes({data, size})); }
 };
 using Packer = msgpack::packer<ByteSink>;
 

@@ -31,7 +31,7 @@ Blob encode(const LogEntry& entry) {
     writer.number(entry.nonce);
     // The record has its own checksums, so this checksum covers only the preceding fields.
     writer.number(crc32c(bytes));
-    bytes.insert(bytes.end(), entry.bytes.begin(), entry.bytes.end());
+    bytes.append_range(entry.bytes);
     return Blob::of(std::move(bytes));
 }
 

@@ -56,7 +56,7 @@ RoundParts::RoundParts(LoggedRound& round, const Position& before, const LogEntr
     round.header = encode_record(round.record, before, record_);
     const auto text = as_bytes(round.record.text);
     record_.reserve(round.header.length);
-    record_.insert(record_.end(), text.begin(), text.end());
+    record_.append_range(text);
     record_.resize(round.header.length);
     part_.round = round.record.round;
     part_.writer = position_after(round.header, before).hash;
@@ -84,7 +84,7 @@ const Blob& RoundParts::entry(std::size_t number, const LogLink& after) {
 
 Result<void> add_piece(const LogEntry& part, Bytes& record) {
     if (!part.compressed) {
-        record.insert(record.end(), part.bytes.begin(), part.bytes.end());
+        record.append_range(part.bytes);
         return {};
     }
     // Zstandard reports errors as very large sizes, which the size check rejects.

@@ -27,7 +27,7 @@ public:
             flush();
             bid_.chunks.push_back(frame);
         } else {
-            packed_.insert(packed_.end(), frame.bytes().begin(), frame.bytes().end());
+            packed_.append_range(frame.bytes());
         }
     }
     void flush() {
@@ -160,7 +160,7 @@ void RequestQueue::add_copies(Wake& wake) const {
         if (pending.kind != Pending::Kind::push || frames.size() + pending.frame.size() > limits::wake_bid_bytes_max)
             break;
         wake.entries.push_back({pending.session_epoch, static_cast<std::uint32_t>(pending.frame.size())});
-        frames.insert(frames.end(), pending.frame.bytes().begin(), pending.frame.bytes().end());
+        frames.append_range(pending.frame.bytes());
     }
     wake.frames = Blob::of(std::move(frames));
     wake.all = !wake.entries.empty() && wake.entries.size() == queue_.size();

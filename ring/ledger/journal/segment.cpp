@@ -162,7 +162,7 @@ Result<Bytes> Segment::write_again(std::uint64_t first, std::uint64_t last) {
     Bytes buffer;
     for (std::uint64_t slot = first; slot <= last; ++slot) {
         ANEL_TRY(read(slot, buffer));
-        records.insert(records.end(), buffer.begin(), buffer.end());
+        records.append_range(buffer);
     }
     if (records.empty()) return records;
     ANEL_TRY(handle_.write({records}, starts_[first - 1], "segment.write_again"));
