@@ -13,7 +13,6 @@ const PENDING_BYTES = 800; // the memory of a queued message besides its payload
 const OVERHEAD_BYTES = 128; // counted for each message of a batch; it also covers the header of a push
 const NAME_BYTES_MAX = 47; // leaves room for the random part of a client id
 const KEY_BYTES_MAX = 255;
-const KEYED_BATCH_MAX = 128; // each is a request of its own, and all must fit into the socket's send queue
 const EVICTABLE_AFTER_MS = 1000; // an idle session is confirmed first, so that its eviction costs no message
 
 export class Client {
@@ -118,15 +117,15 @@ export class Client {
   }
 
   #fillBatch(queue) {
-    const { max_message_bytes: largest, max_batch_bytes: frameBytes } = this.#limits;
+    const { max_message_bytes: largest, max_batch_bytes: frameBytes, max_keyed_batch: keyedMax = 1 } = this.#limits;
     let [count, bytes] = [0, 0];
     for (const message of queue) {
       const size = message.payload.length;
-      if (message.key && count === KEYED_BATCH_MAX) break;
+      if (message.key && count === keyedMax) break;
       if (count && bytes + size + OVERHEAD_BYTES > Math.min(BATCH_BYTES, frameBytes)) break;
       count++;
       this.#queueBytes -= size + PENDING_BYTES;
-      bytes += size + OVERHEAD_BYTES;
+      bytes += size + OVERHEAD_BYTES; // keys may take a batch past BATCH_BYTES, but every node accepts 4 MiB of them
       if (size <= largest) this.#batch.push(message);
       else message.reject(new AnelError("too_large", `the message has ${size} bytes, but the limit is ${largest}`));
     }
@@ -156,27 +155,40 @@ export class Client {
     }
   }
 
-  /** Sends each message as a request of its own. Those that are still in the batch afterwards go to the next node. */
+  /** Each message gets an answer of its own. Those that are still in the batch afterwards go to the next node. */
   async #pushKeyed() {
-    const requests = this.#batch.slice(0, Math.max(this.#earned, 1));
-    for (const [index, { timestamp, payload, key }] of requests.entries())
-      await this.#link.send(["keyed_push", this.#session.id, index + 1, "", key, 0, "", [[timestamp, payload]]]);
+    const requests = this.#batch.slice(0, Math.min(Math.max(this.#earned, 1), this.#limits.max_keyed_batch ?? 1));
+    const { id } = this.#session;
+    const pushes = requests.map(({ timestamp, payload, key }, at) => [1, "keyed_push", id, at + 1, "", key, 0, "", [[timestamp, payload]]]);
+    await this.#link.send(pushes.length === 1 ? pushes[0].slice(1) : ["keyed_batch", id, pushes]);
+    const settled = new Set();
     let rejection; // thrown only at the end, or a rate limit would keep us from ever reading an ack
-    for (let left = requests.length; left; left--) {
-      const [, request, ...fields] = await this.#link.receive("keyed_ack", "keyed_reject");
-      const message = requests[request - 1];
-      if (typeof fields[0] !== "string") {
-        const [sequence, , , hash] = fields;
-        if (sequence >= Number(this.#cursor.split(":")[1])) this.#cursor = `${this.#ledger}:${sequence}:${hash}`;
-        message.resolve({ sequence });
-        this.#earned++;
-      } else if (fields[0] === "conflict") {
-        message.reject(new AnelError("idempotency_conflict", fields[1]));
-      } else {
-        rejection = new AnelError(fields[0], fields[1]);
-        continue;
+    try {
+      for (let left = requests.length; left > 0; ) {
+        const [, request, ...fields] = await this.#link.receive("keyed_ack", "keyed_reject");
+        if (typeof fields[0] !== "string") {
+          const [first, count, , hash, others = []] = fields;
+          const acks = [request, first, count].concat(others);
+          let newest = 0;
+          for (let at = 0; at < acks.length; at += 3, left--, this.#earned++) {
+            const [message, sequence] = [requests[acks[at] - 1], acks[at + 1]];
+            message.resolve({ sequence });
+            settled.add(message);
+            newest = Math.max(newest, sequence);
+          }
+          if (newest >= Number(this.#cursor.split(":")[1])) this.#cursor = `${this.#ledger}:${newest}:${hash}`;
+          continue;
+        }
+        left--;
+        if (fields[0] === "conflict") {
+          requests[request - 1].reject(new AnelError("idempotency_conflict", fields[1]));
+          settled.add(requests[request - 1]);
+        } else {
+          rejection = new AnelError(fields[0], fields[1]);
+        }
       }
-      this.#batch.splice(this.#batch.indexOf(message), 1);
+    } finally {
+      this.#batch.push(...this.#batch.splice(0).filter((message) => !settled.has(message)));
     }
     if (rejection?.code === "busy") this.#earned = 0;
     if (rejection) throw rejection;

@@ -29,6 +29,10 @@ constexpr std::chrono::seconds destructor_timeout{10};
 /// After that, the background thread reads the reply.
 constexpr std::chrono::milliseconds ack_wait_max{1000};
 
+/// The client on which this thread last called send(), and when that call returned.
+thread_local const Shell* returned_from = nullptr;
+thread_local Instant returned_at{};
+
 /// Blocks signals while a thread uses a socket, so that libzmq does not fail with EINTR in the middle of an operation.
 /// The signals are delivered later, or to another thread.
 class SignalBlock {
@@ -161,10 +165,7 @@ tl::expected<Taken, Refused> Shell::push(std::span<const std::string_view> paylo
         taken.last = session_.add(timestamp, payload, is_prompt);
     }
     if (callback) callbacks_.emplace_hint(callbacks_.end(), taken.last, std::move(callback));
-    const bool wanted = session_.wants_step();
-    const bool alone = wanted && !is_own_thread() && session_.sends_alone();
-    lock.unlock();
-    if (wanted && !(alone && send_alone(taken.last, awaited_until))) wake();
+    send_added(taken.last, awaited_until, std::move(lock));
     return taken;
 }
 
@@ -172,39 +173,52 @@ tl::expected<Ordinal, Refused> Shell::push_keyed(const IdempotencyKey& key, cons
     std::unique_lock lock{mutex_};
     if (auto refused = session_.refusal({})) return tl::unexpected{std::move(*refused)};
     const auto ordinal = session_.add_keyed(key, messages);
-    lock.unlock();
-    wake();
+    send_added(ordinal, std::nullopt, std::move(lock));
     return ordinal;
 }
 
-Outcome Shell::send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline) {
+/// @param add  called with a callback for the outcome, the end of the wait, and whether the caller is prompt. It
+///             returns the refusal, if any.
+Outcome Shell::send_and_wait(std::chrono::milliseconds deadline, const auto& add) {
     const auto until = end_of_wait(deadline);
-    thread_local const Shell* returned_from = nullptr;
-    thread_local Instant returned_at{};
     const bool is_prompt = returned_from == this && now() < returned_at + Regrouping::prompt_within;
     const auto outcome = std::make_shared<std::promise<Outcome>>();
     auto future = outcome->get_future();
-    const auto fulfil = [outcome](const Outcome& result) { outcome->set_value(result); };
-    if (const auto taken = push({&payload, 1}, timestamp, fulfil, until, is_prompt); !taken) return taken.error();
+    if (auto refused = add([outcome](const Outcome& result) { outcome->set_value(result); }, until, is_prompt))
+        return *refused;
     auto result = wait_for_outcome(std::move(future), until);
     returned_from = this;
     returned_at = now();
     return result;
 }
 
+Outcome Shell::send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline) {
+    return send_and_wait(deadline, [&](Callback fulfil, auto until, bool is_prompt) {
+        const auto taken = push({&payload, 1}, timestamp, std::move(fulfil), until, is_prompt);
+        return taken ? std::nullopt : std::optional{taken.error()};
+    });
+}
+
 Outcome Shell::send_keyed(const IdempotencyKey& key, const Message& message, std::chrono::milliseconds deadline) {
     if (is_inherited()) return Refused{ForkGuard::error()};
-    const auto until = end_of_wait(deadline);
-    const auto outcome = std::make_shared<std::promise<Outcome>>();
-    auto future = outcome->get_future();
-    {
+    return send_and_wait(deadline, [&](Callback fulfil, auto until, bool is_prompt) -> std::optional<Refused> {
         std::unique_lock lock{mutex_};
-        if (auto refused = wait_for_admission(message.payload, until, lock)) return *refused;
-        callbacks_.emplace(session_.add_keyed(key, {message}),
-                           [outcome](const Outcome& result) { outcome->set_value(result); });
-    }
-    wake();
-    return wait_for_outcome(std::move(future), until);
+        if (auto refused = wait_for_admission(message.payload, until, lock)) return refused;
+        const auto ordinal = session_.add_keyed(key, {message}, is_prompt);
+        callbacks_.emplace_hint(callbacks_.end(), ordinal, std::move(fulfil));
+        send_added(ordinal, until, std::move(lock));
+        return std::nullopt;
+    });
+}
+
+/// Sends what has just been added, or has the client's thread send it, unless it must wait anyway.
+/// @param lock  must hold `mutex_`
+void Shell::send_added(Ordinal last, std::optional<std::chrono::steady_clock::time_point> awaited_until,
+                       std::unique_lock<std::mutex> lock) {
+    const bool wanted = session_.wants_step();
+    const bool alone = wanted && !is_own_thread() && session_.sends_alone();
+    lock.unlock();
+    if (wanted && !(alone && send_alone(last, awaited_until))) wake();
 }
 
 Outcome Shell::wait_for_outcome(std::future<Outcome> future, std::chrono::steady_clock::time_point until) {
@@ -250,7 +264,7 @@ void Shell::await_ack(Duration at_most) {
         pending_input_ = input_of(*frame, options_);
     links_.unmute(link);
     const auto* replied = pending_input_ ? std::get_if<Replied>(&*pending_input_) : nullptr;
-    if (replied == nullptr || !std::holds_alternative<Ack>(replied->reply)) return;
+    if (replied == nullptr || !is_one_of<Ack, KeyedAck>(replied->reply)) return;
     std::unique_lock lock{mutex_};
     if (session_.unsettled_messages() == 1) step(*std::exchange(pending_input_, std::nullopt), link, std::move(lock));
 }

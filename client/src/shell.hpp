@@ -73,6 +73,9 @@ private:
     std::optional<Refused> wait_for_admission(std::string_view payload,
                                               std::optional<std::chrono::steady_clock::time_point> until,
                                               std::unique_lock<std::mutex>& lock);
+    Outcome send_and_wait(std::chrono::milliseconds deadline, const auto& add);
+    void send_added(Ordinal last, std::optional<std::chrono::steady_clock::time_point> awaited_until,
+                    std::unique_lock<std::mutex> lock);
     Outcome wait_for_outcome(std::future<Outcome> future, std::chrono::steady_clock::time_point until);
     void run();
     bool send_alone(Ordinal ordinal, std::optional<std::chrono::steady_clock::time_point> awaited_until);

@@ -6,6 +6,7 @@
 #include <string>
 #include <tl/expected.hpp>
 #include <utility>
+#include <variant>
 
 namespace anel {
 
@@ -83,7 +84,10 @@ template <class... Handlers>
 struct Overloaded : Handlers... {
     using Handlers::operator()...;
 };
-template <class... Handlers>
-Overloaded(Handlers...) -> Overloaded<Handlers...>;
+
+template <class... Kinds>
+[[nodiscard]] bool is_one_of(const auto& variant) {
+    return (std::holds_alternative<Kinds>(variant) || ...);
+}
 
 }  // namespace anel

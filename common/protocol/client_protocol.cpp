@@ -55,6 +55,12 @@ tl::unexpected<Error> bad(std::string text, ErrorCode code = ErrorCode::malforme
     return failure(code, std::move(text));
 }
 
+/// Consumes one value of any type, and returns its bytes. They are empty if it is malformed.
+BytesView take_value(FieldReader& reader) {
+    const auto before = reader.rest();
+    return before.first(reader.skip(1) ? before.size() - reader.rest().size() : 0);
+}
+
 /// Decodes the fields of a request, and reports the first invalid one.
 class RequestReader {
 public:
@@ -63,19 +69,23 @@ public:
 
     Result<ClientRequest> read() {
         const auto [kind, fields] = ANEL_TRY(reader_.head(protocol, "the request"));
+        is_keyed_ = kind == "keyed_push" || kind == "keyed_batch";
         if (kind == "push") return read_push(fields);
         if (kind == "keyed_push") return read_keyed_push(fields);
+        if (kind == "keyed_batch") return read_keyed_batch(fields);
         if (kind == "hello") return read_hello(fields);
         if (kind == "bye") return read_bye(fields);
         if (kind == "find" || kind == "fetch" || kind == "read" || kind == "commit")
             return bad(client_port_error_text, ErrorCode::unsupported);
         if (kind != "status" && kind != "nodes") {
-            return bad("unknown request kind; it must be hello, push, keyed_push, bye, status or nodes",
+            return bad("unknown request kind; it must be hello, push, keyed_push, keyed_batch, bye, status or nodes",
                        ErrorCode::unsupported);
         }
         if (fields != 0 || !reader_.done()) return bad(fmt::format("{} has no fields", kind));
         return kind == "status" ? ClientRequest{StatusRequest{}} : ClientRequest{NodesRequest{}};
     }
+
+    [[nodiscard]] bool is_keyed() const { return is_keyed_; }
 
     /// Builds an error that includes the client id, instance and sequence, if they have been decoded.
     tl::unexpected<BadRequest> refusal(ErrorCode code, std::string text) const {
@@ -187,6 +197,36 @@ private:
         return push;
     }
 
+    Result<ClientRequest> read_keyed_batch(std::uint32_t fields) {
+        if (fields != 2)
+            return bad(fmt::format("keyed_batch must have 2 fields (client id, pushes), but has {}", fields));
+        ANEL_TRY(read_client_id());
+        const auto count = reader_.array(1);
+        if (!count) return reader_.wrong("the list of pushes", "a non-empty array of keyed_push requests");
+        const KeyedBatch batch{client_id_, *count, reader_.rest()};
+        if (limits_ == nullptr) return batch;
+        if (*count > limits_->keyed_batch_pushes) {
+            return bad(fmt::format("the batch has {} pushes; the limit is {}", *count, limits_->keyed_batch_pushes),
+                       ErrorCode::too_large);
+        }
+        for (std::uint32_t index = 0; index < *count; ++index) {
+            if (const auto checked = check_push_of_batch(take_value(reader_)); !checked)
+                return bad(fmt::format("push {}: {}", index, checked.error().cause), checked.error().code);
+        }
+        if (!reader_.done()) return trailing();
+        return batch;
+    }
+
+    /// A client's key is checked only against the id of the batch, so each push must have that id.
+    Result<void> check_push_of_batch(BytesView frame) const {
+        RequestReader push{frame, limits_};
+        const auto [kind, fields] = ANEL_TRY(push.reader_.head(protocol, "the request"));
+        if (kind != "keyed_push") return bad("a keyed_batch can contain only keyed_push requests");
+        ANEL_TRY(push.read_keyed_push(fields));
+        if (push.client_id_ != client_id_) return bad("its client id differs from that of the batch");
+        return {};
+    }
+
     Result<std::uint32_t> read_count() {
         const auto count = reader_.array(1);
         if (!count) return reader_.wrong("the list of messages", "a non-empty array of [timestamp, payload]");
@@ -222,6 +262,7 @@ private:
     std::string_view client_id_;
     Instance instance_;
     ClientSequence sequence_;
+    bool is_keyed_ = false;
 };
 
 /// Reads the fields of a reply, after its version and kind.
@@ -239,6 +280,7 @@ public:
     Result<std::optional<ClientReply>> welcome() {
         Welcome reply;
         read_fields(reader_, reply.client_id, reply.last, reply.node);
+        reply.limits.keyed_batch_pushes = 1;
         const auto entries = reader_.map();
         for (std::uint32_t index = 0; entries && index < *entries; ++index) {
             const auto key = reader_.text();
@@ -247,6 +289,7 @@ public:
             if (*key == "max_message_bytes") reply.limits.message_bytes = *value;
             if (*key == "max_batch_bytes") reply.limits.batch_bytes = *value;
             if (*key == "window_bytes") reply.limits.window_bytes = *value;
+            if (*key == "max_keyed_batch") reply.limits.keyed_batch_pushes = std::max<std::uint64_t>(*value, 1);
             if (*key == "session_epoch") reply.session_epoch = Round{*value};
         }
         return finish(std::move(reply));
@@ -268,11 +311,18 @@ public:
         if (has_holder) read_field(reader_, reply.holder);
         return finish(std::move(reply));
     }
-    Result<std::optional<ClientReply>> keyed_ack() {
+    Result<std::optional<ClientReply>> keyed_ack(bool has_others) {
         KeyedAck reply;
         read_fields(reader_, reply.client_id, reply.request, reply.first, reply.count, reply.round);
         const auto hash = parse_hash(reader_.text().value_or("none"));
-        if (!hash || reply.count == 0 || reply.count > limits::batch_messages_max)
+        const auto numbers = has_others ? reader_.array().value_or(0) : 0;
+        while (reply.others.size() < numbers / 3 && reader_.ok()) {
+            auto& other = reply.others.emplace_back();
+            read_fields(reader_, other.request, other.first, other.count);
+        }
+        const auto is_count = [](std::uint64_t count) { return count > 0 && count <= limits::batch_messages_max; };
+        if (!hash || numbers % 3 != 0 || !is_count(reply.count) ||
+            !std::ranges::all_of(reply.others, is_count, &KeyedAck::Push::count))
             return failure(ErrorCode::malformed, "the node sent a malformed 'keyed_ack'");
         reply.hash = *hash;
         return finish(std::move(reply));
@@ -302,6 +352,13 @@ private:
 
 }  // namespace
 
+std::vector<BytesView> KeyedBatch::frames() const {
+    std::vector<BytesView> all(count);
+    FieldReader reader{pushes};
+    for (auto& frame : all) frame = take_value(reader);
+    return all;
+}
+
 Message MessageReader::next() {
     const auto message = try_next();
     ANEL_ASSERT(message);
@@ -325,8 +382,7 @@ Message MessageReader::next() {
 tl::expected<ClientRequest, BadRequest> decode_request(BytesView frame, const limits::ClientLimits& limits) {
     RequestReader reader{frame, &limits};
     auto read = reader.read();
-    const bool is_keyed = read && std::holds_alternative<KeyedPush>(*read);
-    const auto bytes_max = is_keyed ? limits.keyed_batch_bytes() : limits.batch_bytes;
+    const auto bytes_max = reader.is_keyed() ? limits.keyed_batch_bytes() : limits.batch_bytes;
     if (frame.size() > bytes_max) {
         // Even an oversized frame is decoded first, so that the rejection can identify the batch.
         return reader.refusal(ErrorCode::too_large,
@@ -395,6 +451,19 @@ Bytes encode_keyed_push(std::string_view client_id, std::uint64_t request, const
                    Binary{key.fingerprint}, messages);
 }
 
+Bytes encode_keyed_batch(std::string_view client_id, std::span<const Blob> pushes) {
+    auto frame = message(protocol, "keyed_batch", client_id, ArrayHeader{static_cast<std::uint32_t>(pushes.size())});
+    for (const auto& push : pushes) frame.append_range(push.bytes());
+    return frame;
+}
+
+/// Encodes them as a flat array: request, first, count, request, first, count, ...
+static void put(Packer& packer, const std::vector<KeyedAck::Push>& pushes) {
+    packer.pack_array(static_cast<std::uint32_t>(3 * pushes.size()));
+    for (const auto& [request, first, count] : pushes)
+        packer.pack_uint64(request).pack_uint64(first.value).pack_uint64(count);
+}
+
 /// Encodes an ack's runs as a flat array: first, count, first, count, ...
 static void put(Packer& packer, const SequenceRuns& runs) {
     packer.pack_array(static_cast<std::uint32_t>(2 * runs.size()));
@@ -423,6 +492,7 @@ Bytes encode(const ClientReply& reply) {
                 const NamedNumbers terms{{"max_message_bytes", limits.message_bytes},
                                          {"max_batch_bytes", limits.batch_bytes},
                                          {"window_bytes", limits.window_bytes},
+                                         {"max_keyed_batch", limits.keyed_batch_pushes},
                                          {"session_epoch", session_epoch.value}};
                 return message(protocol, "welcome", client_id, last, node, terms);
             },
@@ -440,8 +510,11 @@ Bytes encode(const ClientReply& reply) {
                                reject.text);
             },
             [](const KeyedAck& ack) {
-                return message(protocol, "keyed_ack", ack.client_id, ack.request, ack.first, ack.count, ack.round,
-                               hash_text(ack.hash));
+                const auto with = [&](const auto&... others) {
+                    return message(protocol, "keyed_ack", ack.client_id, ack.request, ack.first, ack.count, ack.round,
+                                   hash_text(ack.hash), others...);
+                };
+                return ack.others.empty() ? with() : with(ack.others);
             },
             [](const KeyedReject& reject) {
                 return message(protocol, "keyed_reject", reject.client_id, reject.request, name_of(reject.code),
@@ -475,7 +548,8 @@ Result<std::optional<ClientReply>> decode_reply(BytesView frame) {
     if (auto fields = reader; *kind == "reject" && fields.text() && fields.text())
         return failure(ErrorCode::malformed, feed_port_error_text);
     if (is("reject", 4)) return first(4).reject(&Reject::sequence);
-    if (is("keyed_ack", 6)) return first(6).keyed_ack();
+    if (is("keyed_ack", 7)) return first(7).keyed_ack(true);
+    if (is("keyed_ack", 6)) return first(6).keyed_ack(false);
     if (is("keyed_reject", 4)) return first(4).reject(&KeyedReject::request);
     if (is("bye", 1)) return first(1).read(&ByeReply::client_id);
     if (is("nodes", 2)) return first(2).read(&NodesReply::ledger, &NodesReply::nodes);

@@ -62,6 +62,16 @@ struct KeyedPush {
     BytesView messages;       ///< see PushRequest
 };
 
+/// Several keyed pushes of one client id in one frame. The views point into that frame.
+struct KeyedBatch {
+    std::string_view client_id;
+    std::uint32_t count = 0;  ///< at least 1
+    BytesView pushes;         ///< `count` frames of keyed pushes, one after the other
+
+    /// Returns the frame of each push. The batch must already have been validated.
+    [[nodiscard]] std::vector<BytesView> frames() const;
+};
+
 struct ByeRequest {
     std::string client_id;
     Instance instance;
@@ -78,7 +88,8 @@ struct NodesRequest {
     friend bool operator==(const NodesRequest&, const NodesRequest&) = default;
 };
 
-using ClientRequest = std::variant<HelloRequest, PushRequest, KeyedPush, ByeRequest, StatusRequest, NodesRequest>;
+using ClientRequest =
+    std::variant<HelloRequest, PushRequest, KeyedPush, KeyedBatch, ByeRequest, StatusRequest, NodesRequest>;
 
 /// One message of a batch. The payload points into the frame.
 struct Message {
@@ -135,6 +146,8 @@ struct BadRequest {
                                 const std::vector<Message>& messages);
 [[nodiscard]] Bytes encode_keyed_push(std::string_view client_id, std::uint64_t request, const IdempotencyKey& key,
                                       const std::vector<Message>& messages);
+/// @param pushes  frames from encode_keyed_push(), with this client id
+[[nodiscard]] Bytes encode_keyed_batch(std::string_view client_id, std::span<const Blob> pushes);
 
 /// Whether a frame is handled, and answered, as text. That is every frame except one that starts like a request: with a
 /// msgpack array, a version and a kind. Valid UTF-8 never does.
@@ -219,6 +232,13 @@ struct KeyedAck {
     std::uint64_t count = 0;
     Round round;
     std::uint64_t hash = 0;  ///< see Ack
+    struct Push {
+        std::uint64_t request = 0;
+        Sequence first;
+        std::uint64_t count = 0;
+        friend bool operator==(const Push&, const Push&) = default;
+    };
+    std::vector<Push> others{};  ///< pushes from a KeyedBatch that are in the same round
     friend bool operator==(const KeyedAck&, const KeyedAck&) = default;
 };
 struct KeyedReject {

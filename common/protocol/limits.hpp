@@ -29,9 +29,10 @@ static_assert(2 * wake_bid_bytes_max < control_bytes_max);  // leaves room for p
 
 /// The limits that a node imposes on clients. It announces them in `welcome`.
 struct ClientLimits {
-    std::size_t message_bytes = 1024 * 1024;     ///< maximum payload size
-    std::size_t batch_bytes = 4 * 1024 * 1024;   ///< maximum size of a push frame
-    std::size_t window_bytes = 8 * 1024 * 1024;  ///< maximum bytes in flight per client and node
+    std::size_t message_bytes = 1024 * 1024;        ///< maximum payload size
+    std::size_t batch_bytes = 4 * 1024 * 1024;      ///< maximum size of a push frame
+    std::size_t window_bytes = 8 * 1024 * 1024;     ///< maximum bytes in flight per client and node
+    std::size_t keyed_batch_pushes = bid_keys_max;  ///< maximum number of keyed pushes that share a frame
     [[nodiscard]] std::size_t keyed_batch_bytes() const { return std::max(batch_bytes, keyed_push_bytes); }
     friend bool operator==(const ClientLimits&, const ClientLimits&) = default;
 };

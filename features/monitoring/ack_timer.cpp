@@ -30,6 +30,9 @@ void AckTimer::arrived(const ClientArrived& arrived, Instant now, Histogram& bat
     } else if (const auto* keyed = request ? std::get_if<KeyedPush>(&*request) : nullptr) {
         batches.observe(keyed->count);
         begin(hash_of(arrived.connection.routing_id), keyed->request, now);
+    } else if (const auto* batch = request ? std::get_if<KeyedBatch>(&*request) : nullptr) {
+        batches.observe(batch->count);
+        begin(hash_of(arrived.connection.routing_id), 0, now);
     }
 }
 

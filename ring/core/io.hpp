@@ -225,10 +225,6 @@ using Actions = std::vector<Action>;
 /// What performing an action gives: the next input for the core, nullopt if there is none yet, or a fatal error.
 using ActionOutcome = Result<std::optional<Input>>;
 
-template <class... Kinds>
-[[nodiscard]] bool is_one_of(const auto& variant) {
-    return (std::holds_alternative<Kinds>(variant) || ...);
-}
 /// Returns true if the action is a ledger call whose outcome comes back as exactly one input.
 inline constexpr auto asks_ledger = [](const auto& action) {
     return is_one_of<AskGrant, CatchUp, DecideRound, RotateSegment, ReadSegmentState>(action);

@@ -263,6 +263,7 @@ Term term_of_frame(BytesView frame) {
                 return term("messages", Term::list(std::move(messages)));
             },
             [&](const KeyedPush&) { return raw("raw"); },
+            [&](const KeyedBatch&) { return raw("raw"); },
             [](const ByeRequest& bye) { return Term{"bye"}("client", bye.client_id)("instance", bye.instance); },
             [](const StatusRequest&) { return Term{"status"}; },
             [](const NodesRequest&) { return Term{"nodes"}; },

@@ -85,7 +85,7 @@ class Backlog:
         self.in_flight_bytes = 0  # size of the frames of the batches from `skipped` to `next`
         self.keyed: dict[int, Keyed] = {}  # by request number, oldest first; these are not part of any batch
         self.keyed_in_flight: set[int] = set()  # the requests that were sent over this link
-        self._requests = 0
+        self.requests = 0  # the last request number that was used
         self.messages = 0  # the number of pending messages, including the keyed ones
         self.bytes = 0
 
@@ -110,14 +110,14 @@ class Backlog:
     def add_keyed(self, message: wire.KeyedMessage, token: Any) -> None:
         if self.open.messages:
             self.seal()  # so that each batch is either older or newer than this message
-        self._requests += 1
-        self.keyed[self._requests] = Keyed(message, token)
+        self.requests += 1
+        self.keyed[self.requests] = Keyed(message, token)
         self.messages += 1
         self.bytes += len(message)
 
     def seal(self) -> None:
         """Closes the open batch and begins a new one."""
-        self.open.keyed_before = self._requests
+        self.open.keyed_before = self.requests
         self.batches.append(self.open)
         self.open = Batch()
 
@@ -141,7 +141,12 @@ class Backlog:
         self.sent = max(self.sent, last)
 
     def add_sent(self, message: bytes, token: Any) -> None:
-        """Adds a message that was already sent with the next client sequence. The backlog must be empty."""
+        """Adds a message that was already sent with the next client sequence or request number. The backlog must be empty."""
+        if isinstance(message, wire.KeyedMessage):
+            self.add_keyed(message, token)
+            self.keyed[self.requests].was_sent = True
+            self.keyed_in_flight.add(self.requests)
+            return
         self.extend([message], [token], batch_messages=1, batch_bytes=0)
         self.number_next()
         self.sent_next()
@@ -252,22 +257,22 @@ class Backlog:
         """Removes the messages that have client sequences."""
         return self._remove(0, self.numbered, repeat(outcome))
 
-    def settle_keyed(self, request: int, outcome: Outcome) -> Settled:
-        keyed = self.keyed.pop(request)
-        self.keyed_in_flight.discard(request)
-        self.messages -= 1
-        self.bytes -= len(keyed.message)
-        return Settled([keyed.token], [outcome])
+    def settle_keyed(self, requests: Sequence[int], outcomes: list[Outcome]) -> Settled:
+        gone = list(map(self.keyed.pop, requests))
+        self.keyed_in_flight.difference_update(requests)
+        self.messages -= len(gone)
+        self.bytes -= sum([len(keyed.message) for keyed in gone])
+        return Settled([keyed.token for keyed in gone], outcomes)
 
     def settle_sent_keyed(self, outcome: Outcome) -> list[Settled]:
         """Removes the keyed messages that a node may have received."""
-        return [self.settle_keyed(request, outcome) for request, keyed in list(self.keyed.items()) if keyed.was_sent]
+        return [self.settle_keyed([request], [outcome]) for request, keyed in list(self.keyed.items()) if keyed.was_sent]
 
     def settle_all(self, sent: Outcome, unsent: Outcome) -> list[Settled]:
         if self.open.messages:
             self.seal()
         settled = self.settle_sent(sent) + self.settle_sent_keyed(sent)
-        settled += [self.settle_keyed(request, unsent) for request in list(self.keyed)]
+        settled += [self.settle_keyed([request], [unsent]) for request in list(self.keyed)]
         return settled + self._remove(0, len(self.batches), repeat(unsent))
 
     def _remove(self, index: int, count: int, outcomes: Iterator[Outcome]) -> list[Settled]:

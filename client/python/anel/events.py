@@ -87,6 +87,7 @@ class Terms(NamedTuple):
     packed_bytes_max: int
     node: Address
     redirect: HolderRedirect  # the caller also borrows this object
+    request: int  # the number of the next keyed push; it is free again once that has been answered
     until: float = inf  # the monotonic time at which these terms expire
 
 
@@ -95,6 +96,7 @@ class Returned(NamedTuple):
 
     ack: wire.Ack | None  # the last ack received; the outcomes that it covers have been delivered
     sent: tuple[bytes, Any] | None  # the encoded message that may still be in flight, and its token
+    keyed_ack: wire.KeyedAck | None = None  # the one with the highest sequence; its outcome has been delivered
 
 
 class Relink(NamedTuple):

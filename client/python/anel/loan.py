@@ -29,7 +29,7 @@ class Loan:
     """A link that callers may use directly. Invariants:
 
     1. While `sent` is set, its caller owns the link until handing it back.
-    2. `sent` uses the client sequence that follows `_ack`. Neither changes after `recall`.
+    2. `sent` uses the client sequence that follows `_ack`, or the request number of the terms. Neither changes after `recall`.
     3. No function is called while the lock is held, so no signal handler can run there.
     """
 
@@ -42,6 +42,7 @@ class Loan:
         self.sent: Sent | None = None
         self._caller = 0  # the id of the thread that last set `sent`
         self._ack: wire.Ack | None = None  # the last ack that a caller has read
+        self._keyed_ack: wire.KeyedAck | None = None  # of those that callers have read, the one with the highest sequence
         self._answer: Answer | None = None  # set when the link is handed back
         self._handed_back: queue.SimpleQueue[None] = queue.SimpleQueue()
         self._is_recalled = False
@@ -85,30 +86,41 @@ class Loan:
         with self._lock:
             self._is_recalled = True
         if self.sent is None:
-            return Returned(self._ack, None), Tick()
+            return Returned(self._ack, None, self._keyed_ack), Tick()
         with suppress(queue.Empty):
             self._handed_back.get(timeout=timeout)
         with self._lock:
             answer = self._answer
             self.is_written_off = answer is None
-        return Returned(self._ack, self.sent), _INTERRUPTED if answer is None else answer
+        return Returned(self._ack, self.sent, self._keyed_ack), _INTERRUPTED if answer is None else answer
 
     def _exchange(self, sent: Sent) -> None:
         terms, (message, told) = self._terms, sent
-        acked = terms.acked if self._ack is None else self._ack.last
-        self._link.send(wire.push(terms.client_id, terms.instance, acked + 1, [message]))
-        frame = self._link.next_frame(TIMEOUT)
-        answer = Tick() if frame is None else decoded(frame)
-        if isinstance(answer, wire.Ack) and answer.last == acked + 1 and answer.client_id == terms.client_id:
+        ack, keyed_ack = self._ack, self._keyed_ack
+        if isinstance(message, wire.KeyedMessage):
+            answer = self._ask(wire.keyed_push(terms.client_id, terms.request, message))
+            if not isinstance(answer, wire.KeyedAck) or answer[:2] != (terms.client_id, [terms.request]):
+                return self._hand_back(sent, answer)
+            sequence = answer.sequences[0]
+            if keyed_ack is None or sequence > keyed_ack.sequences[0]:  # the ack of a repeat names an older message
+                keyed_ack = answer
+        else:
+            number = 1 + (terms.acked if ack is None else ack.last)
+            answer = self._ask(wire.push(terms.client_id, terms.instance, number, [message]))
+            if not isinstance(answer, wire.Ack) or answer[:2] != (terms.client_id, number):
+                return self._hand_back(sent, answer)
             terms.redirect.acked(answer.holder, terms.node, monotonic())
-            with self._lock:
-                is_done = not self._is_recalled and terms.redirect.target is None  # only the session can redirect
-                if is_done:
-                    self._ack, self.sent = answer, None
+            sequence, ack = answer.sequence, answer
+        with self._lock:
+            is_done = not self._is_recalled and terms.redirect.target is None  # only the session can redirect
             if is_done:
-                told.put(Durable(answer.sequence, answer.round))
-                return
-        self._hand_back(sent, answer)
+                self._ack, self._keyed_ack, self.sent = ack, keyed_ack, None
+        return told.put(Durable(sequence, answer.round)) if is_done else self._hand_back(sent, answer)
+
+    def _ask(self, request: bytes) -> Answer:
+        self._link.send(request)
+        frame = self._link.next_frame(TIMEOUT)
+        return Tick() if frame is None else decoded(frame)
 
     def _hand_back(self, sent: Sent, answer: Answer) -> None:
         with self._lock:

@@ -10,7 +10,7 @@ from typing import Any, Sequence
 from . import wire
 from .events import Abandon, Accepted, Action, Connected, Disconnected, Event, Leave, LookedUp, LookingUp, Relink
 from .events import Returned, Send, SessionState, State, Terms, Tick, Welcomed
-from .outcome import Closed, Durable, IdempotencyConflict, Lost, Refused, Unknown, durables
+from .outcome import Closed, IdempotencyConflict, Lost, Refused, Unknown, durables
 from .plural import plural
 from .session_link import SessionLink, too_large_text
 
@@ -39,10 +39,11 @@ class Session(SessionLink):
         @raise Refused: the session has ended.
         """
         self.check(0)
+        self.regrouping.added(len(messages), prompt)
         if wire.KeyedMessage in map(type, messages):
             messages, tokens = self._take_keyed(messages, tokens)
-        self.backlog.extend(messages, tokens, self.options.batch_messages, self._batch_bytes)
-        self.regrouping.added(len(messages), min(prompt, len(messages)))
+        if messages:
+            self.backlog.extend(messages, tokens, self.options.batch_messages, self._batch_bytes)
 
     def _take_keyed(self, messages: Sequence[bytes], tokens: Sequence[Any]) -> tuple[list[bytes], list[Any]]:
         """Adds the messages that have an idempotency key, and returns the others."""
@@ -73,7 +74,7 @@ class Session(SessionLink):
 
     def wants_step(self) -> bool:
         """Returns whether `step` has something to send now."""
-        if self.backlog.keyed and self._may_send_keyed():
+        if self.backlog.keyed and self._keyed_to_send():
             return self.state is State.PUSHING
         if self.backlog.next < len(self.backlog.batches):
             return self.state is State.PUSHING and self._window_open()
@@ -91,7 +92,7 @@ class Session(SessionLink):
             return None
         packed_bytes_max = min(self.message_bytes + wire.MESSAGE_OVERHEAD, self._batch_bytes - wire.PUSH_OVERHEAD)
         return Terms(self.client_id, self.instance, self.backlog.acked, packed_bytes_max, self.node, self._redirect,
-                     self._confirmed_until())
+                     self.backlog.requests + 1, self._confirmed_until())
 
     def step(self, event: Event, now: float, link: int = 0) -> list[Action]:
         """Handles one event, and returns the actions to perform in order. `link` is the event's source, if any."""
@@ -166,7 +167,7 @@ class Session(SessionLink):
             case wire.Ack():
                 self._confirmed_at = now
                 self._on_ack(reply, now)
-            case wire.KeyedAck() if reply.request in self.backlog.keyed_in_flight:
+            case wire.KeyedAck():
                 self._on_keyed_ack(reply, now)
             case wire.KeyedReject() if reply.request in self.backlog.keyed_in_flight:
                 self._on_keyed_reject(reply, now)
@@ -241,23 +242,28 @@ class Session(SessionLink):
             return
         outcomes = durables(ack.sequences_after(self.backlog.acked), ack.round)
         self._actions += self.backlog.settle_acked(ack.last, outcomes)
-        self.regrouping.acked(self.backlog.messages - len(self.backlog.keyed), now)
+        self.regrouping.acked(self.backlog.messages, now)
         self._history.acked(ack)
         self._redirect.acked(ack.holder, self.node, now)
         self._made_progress(now)
 
     def _on_keyed_ack(self, ack: wire.KeyedAck, now: float) -> None:
-        self._actions.append(self.backlog.settle_keyed(ack.request, Durable(ack.sequence, ack.round)))
+        in_flight = self.backlog.keyed_in_flight
+        acked = {request: sequence for request, sequence in zip(ack.requests, ack.sequences) if request in in_flight}
+        if not acked:
+            return
+        self._actions.append(self.backlog.settle_keyed(list(acked), list(durables(acked.values(), ack.round))))
         self._keyed_pause.answered_in(0)
+        self.regrouping.acked(self.backlog.messages, now)
         self._history.acked(ack)
-        self._made_progress(now)
+        self._made_progress(now, len(acked))
 
     def _on_keyed_reject(self, reject: wire.KeyedReject, now: float) -> None:
         code, text = reject.code, reject.text
         self.backlog.keyed_in_flight.remove(reject.request)
         if code in ("conflict", "too_large", "malformed", "wrong_name"):
             error = IdempotencyConflict("idempotency_conflict", text) if code == "conflict" else Refused(code, text)
-            self._actions.append(self.backlog.settle_keyed(reject.request, error))
+            self._actions.append(self.backlog.settle_keyed([reject.request], [error]))
             self._made_progress(now)
         elif code != "busy":
             self._fail_over_for(code, text, now)
@@ -265,8 +271,8 @@ class Session(SessionLink):
             self._pause(self._keyed_pause.seconds, now)
             self._keyed_pause.grow()
 
-    def _made_progress(self, now: float) -> None:
-        self._earned += 1
+    def _made_progress(self, now: float, pushes: int = 1) -> None:
+        self._earned += pushes
         self._dialer.reset_backoff()
         self._hellos_in_row = 0
         self._final_refusals = 0
@@ -280,6 +286,8 @@ class Session(SessionLink):
         self._send_pending(now)
 
     def _on_returned(self, returned: Returned, now: float) -> None:
+        if returned.keyed_ack is not None:
+            self._history.acked(returned.keyed_ack)
         if returned.ack is not None:
             for timeout in self._probe_timeout, self._progress_timeout:  # acks read during a loan were all fast
                 timeout.answered_in(0, answers=returned.ack.last - self.backlog.acked)

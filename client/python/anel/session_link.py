@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import sys
 from contextlib import suppress
-from itertools import islice
 from math import inf
 from typing import Callable, Sequence
 
@@ -26,8 +25,8 @@ SECONDS_PER_KIB_MAX = 1 / 16  # probe timeouts allow for networks as slow as 16 
 # After this many idle seconds, an ephemeral client checks that its session still exists before it sends a message. If
 # it found out afterwards, it might not be able to tell whether the message was written.
 CONFIRM_AFTER = 60.0
-# Each keyed push gets its own reply, and a node drops the replies that do not fit into its send queue.
-KEYED_IN_FLIGHT_MAX = 128
+KEYED_IN_FLIGHT_MAX = 4096  # far below the number of unanswered pushes at which a node says `busy`
+KEYED_BATCH_BYTES_MAX = 256 * 1024  # a larger push goes in a frame of its own
 
 
 def too_large_text(size: int, limit: int) -> str:
@@ -62,7 +61,7 @@ class SessionLink:
         self._probe_timeout = AdaptiveTimeout(self.timing.probe_timeout, 256 * self.timing.probe_timeout)
         self._progress_timeout = AdaptiveTimeout(self.timing.progress_timeout, 32 * self.timing.progress_timeout)
         self._keyed_pause = AdaptiveTimeout(self.timing.retry_pause, self.timing.answer_timeout)  # after `busy`
-        self._earned = sys.maxsize  # the frames that may be in flight: `busy` resets this, and each ack earns one more
+        self._earned = sys.maxsize  # the pushes that may be in flight: `busy` resets this, and each acked one earns one more
         self._waiting_since = 0.0  # when we started waiting for the next welcome, ack or bye
         self._probe_deadline = 0.0  # when to send a probe, or when the outstanding probe times out
         self._probed_at: float | None = None  # when the outstanding probe was sent, if there is one
@@ -332,25 +331,38 @@ class SessionLink:
         size, allowed = max(map(len, batch.messages)) - wire.MESSAGE_OVERHEAD, self.limits.max_message_bytes
         return too_large_text(size, allowed) if size > allowed else ""
 
-    def _may_send_keyed(self) -> bool:
-        return len(self.backlog.keyed_in_flight) < min(len(self.backlog.keyed), self._keyed_max())
-
-    def _keyed_max(self) -> int:
-        return min(KEYED_IN_FLIGHT_MAX, max(self._earned, 1))
+    def _keyed_to_send(self) -> int:
+        """Like other messages, they go out at once if none is in flight. Otherwise, they wait for an ack or a full batch."""
+        in_flight = len(self.backlog.keyed_in_flight)
+        count = min(len(self.backlog.keyed), KEYED_IN_FLIGHT_MAX, self._earned or 1) - in_flight
+        return max(count, 0) if count >= self.limits.max_keyed_batch or not (in_flight or self.regrouping.awaited) else 0
 
     def _send_keyed(self) -> None:
-        backlog = self.backlog
-        while self._may_send_keyed():
-            waiting = (one for one in backlog.keyed if one not in backlog.keyed_in_flight)
-            for request in list(islice(waiting, self._keyed_max() - len(backlog.keyed_in_flight))):
-                keyed, allowed = backlog.keyed[request], self.limits.max_message_bytes
-                if (size := len(keyed.message) - wire.MESSAGE_OVERHEAD) > allowed:
-                    error = (Unknown if keyed.was_sent else Refused)("too_large", too_large_text(size, allowed))
-                    self._actions.append(backlog.settle_keyed(request, error))
-                else:
-                    keyed.was_sent = True
-                    backlog.keyed_in_flight.add(request)
-                    self._send(wire.keyed_push(self.client_id, request, keyed.message))
+        backlog, allowed = self.backlog, self.limits.max_message_bytes
+        if not backlog.keyed or not (left := self._keyed_to_send()):
+            return
+        batch: list[bytes] = []
+        batch_bytes = 0
+        too_large = []
+        for request, keyed in backlog.keyed.items():
+            if request in backlog.keyed_in_flight:
+                continue
+            if (size := len(keyed.message) - wire.MESSAGE_OVERHEAD) > allowed:
+                too_large.append((request, (Unknown if keyed.was_sent else Refused)("too_large", too_large_text(size, allowed))))
+                continue
+            push = wire.keyed_push(self.client_id, request, keyed.message)
+            if batch and (len(batch) >= self.limits.max_keyed_batch or batch_bytes + len(push) > KEYED_BATCH_BYTES_MAX):
+                self._send(wire.keyed_batch(self.client_id, batch))
+                batch, batch_bytes = [], 0
+            batch.append(push)
+            batch_bytes += len(push)
+            keyed.was_sent = True
+            backlog.keyed_in_flight.add(request)
+            if not (left := left - 1):
+                break
+        self._actions += [backlog.settle_keyed([request], [error]) for request, error in too_large]
+        if batch:
+            self._send(wire.keyed_batch(self.client_id, batch))
 
     def _send_pending(self, now: float) -> None:
         backlog = self.backlog

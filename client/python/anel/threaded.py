@@ -89,7 +89,7 @@ class Threaded(Shell):
         begin, timeout = monotonic(), checked_timeout(timeout)
         told: queue.SimpleQueue[Outcome] = queue.SimpleQueue()
         # Check `_fresh` before `_loan`, so that this message cannot overtake an earlier one.
-        lent = None if self._fresh or isinstance(message, wire.KeyedMessage) or sys.is_finalizing() else self._loan
+        lent = None if self._fresh or sys.is_finalizing() else self._loan
         try:
             if lent is None or timeout is not None and timeout < loan.TIMEOUT or not lent.send((message, told)):
                 if self._is_prompt():

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import struct
+from functools import lru_cache
 from itertools import chain, islice, repeat
 from typing import Any, Iterator, NamedTuple, Sequence, Union
 
@@ -23,6 +24,8 @@ PUSH_OVERHEAD = 32 + CLIENT_ID_BYTES_MAX  # the maximum size of a push, excludin
 # encoded only once, even if it is resent.
 _MESSAGE_HEAD = struct.Struct(">BBqBI")  # fixarray of 2, int64, bin32
 _COUNT = struct.Struct(">BH")  # array16
+_REQUEST_AND_KEY = struct.Struct(">BQBBB")  # uint64, an empty scope, bin8
+_AFTER_KEY = b"\x00\xc4\x00\x91"  # part 0, an empty fingerprint, fixarray of 1
 _AS_DATETIME = 3  # msgpack's option for unpacking timestamps
 
 
@@ -32,6 +35,7 @@ class Limits(NamedTuple):
     max_message_bytes: int = 1024 * 1024
     max_batch_bytes: int = 4 * 1024 * 1024
     window_bytes: int = 8 * 1024 * 1024
+    max_keyed_batch: int = 1  # how many keyed pushes may share a frame
 
 
 class ClientCursor(NamedTuple):
@@ -76,10 +80,14 @@ class Ack(NamedTuple):
 
 class KeyedAck(NamedTuple):
     client_id: str
-    request: int
-    sequence: int  # of the original message, if this is a repeat
+    requests: Sequence[int]  # several only if they were sent in a batch
+    sequences: Sequence[int]  # of the original message, if a request is a repeat
     round: int
     hash: str
+
+    @property
+    def sequence(self) -> int:
+        return max(self.sequences)
 
 
 class KeyedReject(NamedTuple):
@@ -162,8 +170,20 @@ class KeyedMessage(bytes):
 
 def keyed_push(client_id: str, request: int, keyed: KeyedMessage) -> bytes:
     """Encodes a push of one message. The fingerprint is empty, so the node computes it from the payload."""
-    fields = _pack([VERSION, "keyed_push", client_id, request, "", keyed.key, 0, b""])
-    return b"".join([b"\x99", fields[1:], b"\x91", keyed])
+    middle = _REQUEST_AND_KEY.pack(0xCF, request, 0xA0, 0xC4, len(keyed.key))
+    return b"".join([_keyed_head(client_id), middle, keyed.key, _AFTER_KEY, keyed])
+
+
+@lru_cache
+def _keyed_head(client_id: str) -> bytes:
+    return b"\x99" + _pack([VERSION, "keyed_push", client_id])[1:]
+
+
+def keyed_batch(client_id: str, pushes: list[bytes]) -> bytes:
+    """Encodes frames from `keyed_push` as one request."""
+    if len(pushes) == 1:
+        return pushes[0]
+    return b"".join([b"\x94", _pack([VERSION, "keyed_batch", client_id])[1:], _COUNT.pack(0xDC, len(pushes)), *pushes])
 
 
 def push(client_id: str, instance: int, first: int, messages: list[bytes]) -> bytes:
@@ -214,10 +234,10 @@ def _reply(kind: str, fields: list[Any]) -> Reply:
             last, sequence, number
         ) and (not more or isinstance(more[0], str)):
             return Ack(client_id, last, sequence, number, _runs(runs, last), digest, *more[:1])
-        case "keyed_ack", [str(client_id), request, first, _, number, str(digest), *_] if _are_integers(
-            request, first, number
-        ):
-            return KeyedAck(client_id, request, first, number, digest)
+        case "keyed_ack", [str(client_id), request, first, _, number, str(digest), *more] if isinstance(
+            others := more[0] if more else [], list
+        ) and len(others) % 3 == 0 and _are_integers(request, first, number, *others):
+            return KeyedAck(client_id, [request, *others[::3]], [first, *others[1::3]], number, digest)
         case "keyed_reject", [str(client_id), request, str(code), str(text), *_] if _is_integer(request):
             return KeyedReject(client_id, request, code, text)
         case "welcome", [str() as client_id, last, node, dict() as told, *_] if _are_integers(last, node):
@@ -262,7 +282,7 @@ def _is_integer(value: Any) -> bool:
 
 
 def _are_integers(*values: Any) -> bool:
-    return all(map(_is_integer, values))
+    return set(map(type, values)) <= {int} and min(values, default=0) >= 0
 
 
 def _pack(fields: list[Any]) -> bytes:

@@ -65,7 +65,7 @@ public:
     /// Adds a keyed push, which takes one ordinal and counts as one message. It is not ordered with other pushes. If it
     /// becomes durable, its Settled lists the sequences of all messages that are stored under its key.
     /// @param messages  1 to 65,535
-    Ordinal add_keyed(const IdempotencyKey& key, const std::vector<Message>& messages);
+    Ordinal add_keyed(const IdempotencyKey& key, const std::vector<Message>& messages, bool is_prompt = false);
 
     /// Processes one input, and appends the actions that the shell must perform in order.
     /// @param link  the input's source; ignored for Ticked and LeaveRequested
@@ -73,7 +73,7 @@ public:
 
     /// Returns true if step() has something to send now.
     [[nodiscard]] bool wants_step() const;
-    /// Returns true if the next step would only send the open batch, with nothing else in flight or due.
+    /// Returns true if the next step would only send the open batch or one keyed push, with nothing else in flight or due.
     [[nodiscard]] bool sends_alone() const;
     /// Returns when the next Ticked input is due, or nullopt if no timer is running.
     [[nodiscard]] std::optional<Instant> next_wakeup() const;
@@ -143,7 +143,9 @@ private:
     void send_next_from(std::size_t index);
 
     // session_keyed.cpp: keyed pushes
-    [[nodiscard]] bool may_send_keyed() const;
+    /// Returns how many keyed pushes may be sent now.
+    [[nodiscard]] std::size_t keyed_to_send() const;
+    [[nodiscard]] std::optional<ClientError> why_keyed_too_large(const Keyed& keyed) const;
     [[nodiscard]] bool has_sent_keyed() const { return !keyed_.empty() && keyed_.begin()->second.was_sent; }
     void send_keyed(Actions& actions);
     void settle_keyed(Settled settled, Actions& actions);
@@ -190,7 +192,8 @@ private:
     void on_reply(const KeyedReject& reject, Instant now, Actions& actions);
     template <class Other>
     void on_reply(const Other&, Instant, Actions&) {}  // ignore unsolicited replies, such as a status
-    void made_progress(Instant now, Actions& actions);
+    /// @param pushes  how many have been answered
+    void made_progress(Instant now, Actions& actions, std::size_t pushes = 1);
     void pause_for(Duration time, Instant now);
     void learn_nodes(const std::vector<std::string>& living);
     void switch_ledger();

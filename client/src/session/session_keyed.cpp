@@ -7,46 +7,72 @@
 namespace anel::client {
 namespace {
 
-/// Each push gets its own reply, and a node drops the replies that do not fit into its send queue.
-constexpr std::size_t keyed_in_flight_max = 128;
+/// Far below the number of unanswered pushes at which a node says `busy`.
+constexpr std::size_t keyed_in_flight_max = 4096;
+/// A larger push goes in a frame of its own.
+constexpr std::size_t keyed_batch_bytes_max = 256 * 1024;
 
 }  // namespace
 
-Ordinal Session::add_keyed(const IdempotencyKey& key, const std::vector<Message>& messages) {
+Ordinal Session::add_keyed(const IdempotencyKey& key, const std::vector<Message>& messages, bool is_prompt) {
     if (!open_.empty()) seal_open();  // the ordinals of a batch are consecutive
     last_ordinal_ = last_ordinal_.next();
     auto& keyed = keyed_[last_ordinal_];
     keyed.frame = Blob::of(encode_keyed_push(options_.client_id, last_ordinal_.value, key, messages));
     for (const auto& message : messages)
         keyed.largest_payload = std::max(keyed.largest_payload, message.payload.size());
+    regrouping_.added(is_prompt);
     ++unsettled_messages_;
     unsettled_bytes_ += keyed.frame.size();
     return last_ordinal_;
 }
 
-bool Session::may_send_keyed() const {
-    return keyed_in_flight_.size() < std::min({keyed_.size(), keyed_in_flight_max, slow_start_.frames_max()});
+/// Like other messages, they go out at once if none is in flight. Otherwise, they wait for an ack or a full batch.
+std::size_t Session::keyed_to_send() const {
+    const std::size_t in_flight = keyed_in_flight_.size();
+    const std::size_t allowed = std::min({keyed_.size(), keyed_in_flight_max, slow_start_.frames_max()});
+    const std::size_t count = allowed - std::min(allowed, in_flight);
+    return count >= node_limits_.keyed_batch_pushes || (in_flight == 0 && !regrouping_.due()) ? count : 0;
+}
+
+std::optional<ClientError> Session::why_keyed_too_large(const Keyed& keyed) const {
+    const auto too_large = [](const char* what, std::size_t bytes, std::size_t limit) {
+        return ClientError{Code::too_large, fmt::format("{} has {} bytes; the limit is {}", what, bytes, limit)};
+    };
+    if (keyed.largest_payload > node_limits_.message_bytes)
+        return too_large("a message", keyed.largest_payload, node_limits_.message_bytes);
+    if (keyed.frame.size() > node_limits_.keyed_batch_bytes())
+        return too_large("the batch", keyed.frame.size(), node_limits_.keyed_batch_bytes());
+    return std::nullopt;
 }
 
 void Session::send_keyed(Actions& actions) {
-    for (auto next = keyed_.begin(); may_send_keyed();) {
-        const auto ordinal = next->first;
-        auto& keyed = next++->second;
+    std::vector<Blob> batch;
+    std::size_t bytes = 0;
+    const auto send_batch = [&] {
+        if (batch.empty()) return;
+        actions.emplace_back(SendFrame{
+            link(), batch.size() == 1 ? batch.front() : Blob::of(encode_keyed_batch(options_.client_id, batch))});
+        batch.clear();
+        bytes = 0;
+    };
+    auto next = keyed_.begin();
+    for (auto left = keyed_to_send(); left > 0 && next != keyed_.end();) {
+        auto& [ordinal, keyed] = *next++;
         if (keyed_in_flight_.contains(ordinal)) continue;
-        const auto too_large = [](const char* what, std::size_t bytes, std::size_t limit) {
-            return ClientError{Code::too_large, fmt::format("{} has {} bytes; the limit is {}", what, bytes, limit)};
-        };
-        if (keyed.largest_payload > node_limits_.message_bytes) {
-            abandon_keyed(ordinal, too_large("a message", keyed.largest_payload, node_limits_.message_bytes), actions);
-        } else if (keyed.frame.size() > node_limits_.keyed_batch_bytes()) {
-            abandon_keyed(ordinal, too_large("the batch", keyed.frame.size(), node_limits_.keyed_batch_bytes()),
-                          actions);
-        } else {
-            keyed.was_sent = true;
-            keyed_in_flight_.insert(ordinal);
-            actions.emplace_back(SendFrame{link(), keyed.frame});
+        if (const auto error = why_keyed_too_large(keyed)) {
+            abandon_keyed(ordinal, *error, actions);
+            continue;
         }
+        if (batch.size() == node_limits_.keyed_batch_pushes || bytes + keyed.frame.size() > keyed_batch_bytes_max)
+            send_batch();
+        batch.push_back(keyed.frame);
+        bytes += keyed.frame.size();
+        keyed.was_sent = true;
+        keyed_in_flight_.insert(keyed_in_flight_.end(), ordinal);
+        --left;
     }
+    send_batch();
 }
 
 void Session::settle_keyed(Settled settled, Actions& actions) {

@@ -70,15 +70,16 @@ bool Session::may_send(const Entry& entry) const {
 
 bool Session::wants_step() const {
     if (state_ != LinkState::pushing) return false;
-    if (may_send_keyed()) return true;
+    if (keyed_to_send() > 0) return true;
     if (next_ < backlog_.size()) return may_send(backlog_[next_]);
     return next_ == 0 && !open_.empty() && !regrouping_.due();
 }
 
 bool Session::sends_alone() const {
-    if (redirect_.target() || regrouping_.due() || !keyed_.empty()) return false;
-    return state_ == LinkState::pushing && backlog_.empty() && !open_.empty() && !why_too_large(open_, node_limits_) &&
-           !leave_requested_;
+    if (redirect_.target() || regrouping_.due() || leave_requested_) return false;
+    if (state_ != LinkState::pushing || !backlog_.empty()) return false;
+    if (keyed_.empty()) return !open_.empty() && !why_too_large(open_, node_limits_);
+    return unsettled_messages_ == 1 && keyed_in_flight_.empty() && !why_keyed_too_large(keyed_.begin()->second);
 }
 
 std::optional<Instant> Session::next_wakeup() const {

@@ -206,14 +206,22 @@ void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
 }
 
 void Session::on_reply(const KeyedAck& ack, Instant now, Actions& actions) {
-    const Ordinal ordinal{ack.request};
-    if (!keyed_in_flight_.contains(ordinal)) return;
-    Settled settled{ordinal, ordinal, Durable{ack.first, ack.round}};
-    for (std::uint64_t index = 0; index < ack.count; ++index) settled.sequences.push_back({ack.first.value + index});
+    const auto in_flight = keyed_in_flight_.size();
+    const auto settle_push = [&](const KeyedAck::Push& push) {
+        const Ordinal ordinal{push.request};
+        if (!keyed_in_flight_.contains(ordinal)) return;
+        Settled settled{ordinal, ordinal, Durable{push.first, ack.round}};
+        for (std::uint64_t index = 0; index < push.count; ++index)
+            settled.sequences.push_back({push.first.value + index});
+        advance_cursor(settled.sequences.back(), ack.hash);
+        settle_keyed(std::move(settled), actions);
+    };
+    settle_push({ack.request, ack.first, ack.count});
+    std::ranges::for_each(ack.others, settle_push);
+    if (keyed_in_flight_.size() == in_flight) return;
     keyed_pause_.answered_in({});
-    advance_cursor(settled.sequences.back(), ack.hash);
-    settle_keyed(std::move(settled), actions);
-    made_progress(now, actions);
+    regrouping_.acked(unsettled_messages_, now);
+    made_progress(now, actions, in_flight - keyed_in_flight_.size());
 }
 
 void Session::on_reply(const KeyedReject& reject, Instant now, Actions& actions) {
@@ -232,8 +240,8 @@ void Session::on_reply(const KeyedReject& reject, Instant now, Actions& actions)
     }
 }
 
-void Session::made_progress(Instant now, Actions& actions) {
-    slow_start_.acked();
+void Session::made_progress(Instant now, Actions& actions, std::size_t pushes) {
+    slow_start_.acked(pushes);
     last_error_.reset();
     dialer_.reset_backoff();
     hellos_in_row_ = 0;

@@ -8,11 +8,11 @@
 
 namespace anel::client {
 
-/// After `busy`, one frame of each kind may be in flight. Each ack then earns one more.
+/// After `busy`, one push of each kind may be in flight. Each acked push then earns one more.
 class SlowStart {
 public:
     void refused() { earned_ = 0; }
-    void acked() { earned_ += earned_ < SIZE_MAX ? 1 : 0; }
+    void acked(std::size_t pushes) { earned_ += std::min(pushes, SIZE_MAX - earned_); }
     [[nodiscard]] std::size_t frames_max() const { return std::max<std::size_t>(earned_, 1); }
 
 private:

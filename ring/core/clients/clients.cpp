@@ -62,6 +62,7 @@ void Clients::handle_request(const ClientArrived& arrived) {
                    [&](const HelloRequest& hello) { hellos_.arrived(arrived, hello, refusal_); },
                    [&](const PushRequest& push) { pushes_.arrived(arrived, push, refusal_); },
                    [&](const KeyedPush& push) { keyed_.push_arrived(arrived, push, refusal_); },
+                   [&](const KeyedBatch& batch) { keyed_.batch_arrived(arrived, batch, refusal_); },
                    [&](const ByeRequest& bye) { pushes_.arrived(connection, bye); },
                    // Daemon::answer_question() handles `status` and `nodes` requests.
                    [&](const StatusRequest&) {},

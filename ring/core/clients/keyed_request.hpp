@@ -26,6 +26,7 @@ public:
     KeyDigest digest;
     std::size_t messages = 0;
     std::uint64_t clock_steps = 0;  ///< how often this node's clock had stepped back when the request arrived
+    bool is_batched = false;        ///< it came in a KeyedBatch
     bool is_settled = false;        ///< its reply has been sent, or is waiting for a poll or a sync
 
 private:

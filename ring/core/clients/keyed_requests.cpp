@@ -60,7 +60,7 @@ void KeyedRequests::text_arrived(const ClientArrived& arrived, const TextOptions
 }
 
 void KeyedRequests::push_arrived(const ClientArrived& arrived, const KeyedPush& push,
-                                 const std::optional<Refusal>& refusal) {
+                                 const std::optional<Refusal>& refusal, bool is_batched) {
     const auto request = std::make_shared<KeyedRequest>(known_, arrived, RequestId::keyed_push(push));
     if (push.client_id.starts_with(anonymous_prefix))
         return refuse(*request, RejectCode::malformed, refusal_text::reserved_id());
@@ -68,7 +68,17 @@ void KeyedRequests::push_arrived(const ClientArrived& arrived, const KeyedPush& 
     const auto first = MessageReader{push}.next();
     request->digest = digest_of(arrived.sender, push.key, first);
     request->messages = push.count;
+    request->is_batched = is_batched;
     accept(arrived, request, arrived.frame, first.timestamp);
+}
+
+void KeyedRequests::batch_arrived(ClientArrived arrived, const KeyedBatch& batch,
+                                  const std::optional<Refusal>& refusal) {
+    for (const auto frame : batch.frames()) {
+        // A slice would keep the whole batch in memory, while the queue counts only the pushes that it has accepted.
+        arrived.frame = Blob::copy(frame);
+        push_arrived(arrived, std::get<KeyedPush>(decode_taken(arrived.frame.bytes()).value()), refusal, true);
+    }
 }
 
 void KeyedRequests::accept(const ClientArrived& arrived, const Request& request, Blob frame, Timestamp timestamp) {
@@ -160,10 +170,20 @@ void KeyedRequests::reply(KeyedRequest& request, const StoredKey& stored) {
                            stored.first.value));
     } else if (request.is_plain_text()) {
         answers_.reply(request.connection, TextOk{stored.first});
+    } else if (auto* shared = ack_to_share(request, stored.round)) {
+        shared->others.push_back({request.id.number, stored.first, stored.count});
     } else {
         answers_.reply(request.connection, KeyedAck{request.id.client_id, request.id.number, stored.first, stored.count,
                                                     stored.round, stored.hash});
     }
+}
+
+KeyedAck* KeyedRequests::ack_to_share(const KeyedRequest& request, Round round) {
+    if (!request.is_batched || context_.actions.empty()) return nullptr;
+    auto* last = std::get_if<ReplyClient>(&context_.actions.back());
+    auto* ack =
+        last != nullptr && last->connection == request.connection ? std::get_if<KeyedAck>(&last->reply) : nullptr;
+    return ack != nullptr && ack->round == round && ack->client_id == request.id.client_id ? ack : nullptr;
 }
 
 void KeyedRequests::refuse(KeyedRequest& request, RejectCode code, std::string why) {

@@ -30,7 +30,10 @@ public:
 
     /// @param arrived  a valid plain text message
     void text_arrived(const ClientArrived& arrived, const TextOptions& options);
-    void push_arrived(const ClientArrived& arrived, const KeyedPush& push, const std::optional<Refusal>& refusal);
+    void push_arrived(const ClientArrived& arrived, const KeyedPush& push, const std::optional<Refusal>& refusal,
+                      bool is_batched = false);
+    /// Handles each push as if it had arrived alone. They can all join the same round, and share their acks.
+    void batch_arrived(ClientArrived arrived, const KeyedBatch& batch, const std::optional<Refusal>& refusal);
 
     /// Settles the queued requests whose keys have been stored.
     void round_applied(const RoundResult& result);
@@ -68,6 +71,8 @@ private:
     /// Replies as soon as the round that stored the key is durable.
     void settle(const Request& request, const StoredKey& stored);
     void reply(KeyedRequest& request, const StoredKey& stored);
+    /// Returns the last action's ack if that can also answer this request, or else null.
+    [[nodiscard]] KeyedAck* ack_to_share(const KeyedRequest& request, Round round);
     void refuse(KeyedRequest& request, RejectCode code, std::string why);
     void drop_settled();
 

@@ -125,6 +125,7 @@ private:
                         share.bye = bye.instance;
                     }
                 },
+                [&](const KeyedBatch&) {},  // its pushes are bid one by one
                 [&](const StatusRequest&) {},
                 [&](const NodesRequest&) {},
             },

@@ -58,15 +58,16 @@ class Player(World):
             case "welcome" | "meet", last:
                 limits = {name if name == "window_bytes" else f"max_{name}": int(named[name]) for name in named}
                 last = self.acked if last == "all" else int(last)
-                self.step(wire.Welcome("tea", last, 0, wire.Limits(**limits), int(self.ring["session_epoch"])), link)
-            case "push" | "send" | "keyed", *_:
+                self.step(wire.Welcome("tea", last, 0, wire.Limits(**{"max_keyed_batch": 1024} | limits), int(self.ring["session_epoch"])), link)
+            case "push" | "send" | "keyed" | "send_keyed", *_:
                 self.add(words, verb)
             case "wait", milliseconds:
                 self.tick(int(milliseconds) / 1000 + 1e-9)  # a sum of floats must not fall short of a deadline
             case "ack", last:
                 self.acknowledge(self.acked + 1 if last == "next" else int(last), **named)
-            case "keyed_ack", name, sequence:
-                self.step(wire.KeyedAck("tea", self.requests[name], int(sequence), 9, f"{100 + int(sequence):016x}"))
+            case "keyed_ack", *acks:
+                sequences = list(map(int, acks[1::2]))
+                self.step(wire.KeyedAck("tea", [self.requests[name] for name in acks[::2]], sequences, 9, f"{100 + sequences[0]:016x}"))
             case "keyed_reject", name, code:
                 self.step(wire.KeyedReject("tea", self.requests[name], code, "why"))
             case "busy", first, milliseconds:
@@ -106,12 +107,12 @@ class Player(World):
         for word in words:
             payload = (word[0] * int(word[2:]) if word[1:2] == "*" else word).encode()
             message = wire.message(1, payload)
-            if verb == "keyed":
+            if verb.endswith("keyed"):
                 message = wire.KeyedMessage(message)
                 message.key = b"key"
             try:
                 self.session.check(len(payload))
-                self.session.push([message], [(shown(payload), object())], verb == "send")
+                self.session.push([message], [(shown(payload), object())], verb.startswith("send"))
             except Refused as refused:
                 self.log.append(f"not taken {refused.code}")
         if self.session.wants_step():
@@ -139,11 +140,15 @@ class Player(World):
                 self.log.append("end" if isinstance(action, Ended) else "welcomed")
 
     def record_request(self, request):
-        assert request[0] == "keyed_push" or request[1:3] in ([], ["tea", self.session.instance])
+        assert request[0] in ("keyed_push", "keyed_batch") or request[1:3] in ([], ["tea", self.session.instance])
         match request:
-            case "keyed_push", "tea", number, *_, [[_, payload]]:
-                self.requests[shown(payload)] = number
-                self.log.append(f"keyed {shown(payload)}")
+            case "keyed_push", *_:
+                self.record_request(["keyed_batch", "tea", [[1, *request]]])
+            case "keyed_batch", "tea", pushes:
+                assert all(push[:3] == [1, "keyed_push", "tea"] for push in pushes)
+                numbers = {shown(payload): number for _, _, _, number, *_, [[_, payload]] in pushes}
+                self.requests |= numbers
+                self.log.append(" ".join(["keyed", *numbers]))
             case "hello", _, instance, sent, *more:
                 self.log.append(f"hello {instance} sent={sent} session_epoch={more[0] if more else 0}{after(*more[1:2])}")
                 self.log[-1] += " ephemeral" * (more[2:] == [{"ephemeral": 1}])

@@ -149,6 +149,28 @@ class Send(unittest.TestCase):
             client.send("keyed_push", "tea", 8, "", "k", 0, b"", [[0, "one"], [0, "two"]])
             self.assertIn("several messages needs a fingerprint", client.receive()[-1])
 
+    def test_a_batch_is_refused_whole_if_a_part_is_invalid_and_otherwise_answers_each_key(self):
+        def push(number, key, text="x", client_id="tea"):
+            return [1, "keyed_push", client_id, number, "", key, 0, "", [[0, text]]]
+        with Dealer(self.ring, 0, "tea", 1) as client:
+            facts = client.hello()[4]
+            most, too_long = facts["max_keyed_batch"], "x" * (facts["max_message_bytes"] + 1)
+            for pushes, code, why in (([], "malformed", "non-empty"), ([push(1, "a"), 7], "malformed", "push 1: "),
+                                      ([push(1, "a"), push(2, "")], "malformed", "push 1: the key"),
+                                      ([push(1, "a"), push(2, "b", client_id="admin")], "malformed", "push 1: its client id"),
+                                      ([[1, "keyed_batch", "tea", [push(1, "a")]]], "malformed", "only keyed_push"),
+                                      ([push(1, "a"), push(2, "b", too_long)], "too_large", "push 1: the message"),
+                                      ([push(1, "a")] * (most + 1), "too_large", f"the limit is {most}")):
+                client.send("keyed_batch", "tea", pushes)
+                kind, _, _, said, text = client.receive()[:5]
+                self.assertEqual((kind, said), ("reject", code), text)
+                self.assertIn(why, text)
+            client.send("keyed_batch", "tea", [push(number, str(number), str(number)) for number in range(1, most + 1)])
+            _, _, request, first, count, _, _, others = client.receive()
+            self.assertEqual([request, first, count, *others], [one for number in range(1, most + 1) for one in (number, number, 1)])
+        self.assertEqual(request_text(self.ring, 0, b"key=7", b"7"), "OK 7")
+        self.assertEqual(len(self.ring.output().messages), most)
+
     def test_bad_input_stores_nothing(self):
         for status, *words in [(2, "", "a"), (2, "k" * 256, "a"), (2, "k", "-"), (2, "k"), (2, "k", "--file", __file__),
                                (2, "k", "a", "--repeat", 2), (1, "k", "a", "x" * 1025)]:

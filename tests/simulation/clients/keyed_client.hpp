@@ -67,10 +67,16 @@ private:
         }
         const auto line = client_network_.open(node, [this, node](const ClientReply& reply) { heard(node, reply); });
         lines_.push_back(line);
-        if (payloads.size() == 1)
-            client_network_.send(line, Blob::copy(payloads.front()),
-                                 Blob::copy(fmt::format("key={} time={}", key, time)));
-        else client_network_.send(line, Blob::of(encode_keyed_push(id_, 1, {"", key, 0, payloads.front()}, messages)));
+        if (payloads.size() == 1) {
+            return client_network_.send(line, Blob::copy(payloads.front()),
+                                        Blob::copy(fmt::format("key={} time={}", key, time)));
+        }
+        const auto push = [&](std::uint64_t number) {
+            return Blob::of(encode_keyed_push(id_, number, {"", key, 0, payloads.front()}, messages));
+        };
+        // Some requests share a frame with their own repeat.
+        client_network_.send(line,
+                             time % 2 == 0 ? push(1) : Blob::of(encode_keyed_batch(id_, std::array{push(1), push(2)})));
     }
 
     void heard(NodeId node, const ClientReply& reply) {

@@ -163,6 +163,7 @@ void Judge::replied(NodeId node, const ClientReply& reply) const {
         world_.count("text acks");
     } else if (const auto* keyed = std::get_if<KeyedAck>(&reply)) {
         check(keyed->client_id, keyed->first, &keyed->round);
+        for (const auto& other : keyed->others) check(keyed->client_id, other.first, &keyed->round);
     } else if (const auto* reject = std::get_if<Reject>(&reply)) {
         world_.count(fmt::format("reject {}", name_of(reject->code)));
     } else if (std::holds_alternative<Busy>(reply)) {

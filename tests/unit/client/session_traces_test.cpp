@@ -66,13 +66,13 @@ private:
         if (connects) world_.step(Connected{}, link_);
         if (connects || verb == "nodes" || verb == "welcome") announce();
         if (verb == "welcome" || verb == "meet") welcome(step);
-        else if (verb == "push" || verb == "send" || verb == "keyed") add(step);
+        else if (verb == "push" || verb == "send" || verb == "keyed" || verb == "send_keyed") add(step);
         else if (verb == "wait") note(world_.tick(milliseconds{step.number(1)}));
         else if (verb == "drop") note(world_.step(Disconnected{"gone"}, link_));
         else if (verb == "accept") note(world_.step(Accepted{}, link_));
         else if (verb == "silence") pass_in_silence(milliseconds{step.number(1)});
         else if (verb == "ack") ack(step);
-        else if (verb == "keyed_ack") keyed_ack(requests_.at(step.words.at(1)), step.number(2));
+        else if (verb == "keyed_ack") keyed_ack(step);
         else if (verb == "keyed_reject") reject("keyed_reject", requests_.at(step.words.at(1)), step.words.at(2));
         else if (verb == "busy") note(world_.reply(Busy{"tea", {step.number(1)}, step.number(2)}));
         else if (verb == "reject") reject("reject", step.number(1), step.words.at(2));
@@ -109,6 +109,7 @@ private:
         step.set("message_bytes", limits.message_bytes);
         step.set("batch_bytes", limits.batch_bytes);
         step.set("window_bytes", limits.window_bytes);
+        step.set("keyed_batch", limits.keyed_batch_pushes);
         note(world_.reply(
             Welcome{"tea", {step.words.at(1) == "all" ? acked_ : step.number(1)}, {0}, limits, session_epoch_}, link_));
     }
@@ -116,8 +117,10 @@ private:
         for (const auto& word : std::span{step.words}.subspan(1)) {
             const auto payload =
                 word.size() > 2 && word[1] == '*' ? std::string(std::stoul(word.substr(2)), word[0]) : word;
-            const auto taken = step.words[0] == "keyed" ? world_.session.add_keyed({"", "key", 0, ""}, {{1, payload}})
-                                                        : push(world_.session, 1, payload, step.words[0] == "send");
+            const bool is_prompt = step.words[0].starts_with("send");
+            const auto taken = step.words[0].ends_with("keyed")
+                                   ? world_.session.add_keyed({"", "key", 0, ""}, {{1, payload}}, is_prompt)
+                                   : push(world_.session, 1, payload, is_prompt);
             if (taken) names_.push_back(shown(payload));
             else log_.push_back(fmt::format("not taken {}", name_of(taken.error().code)));
         }
@@ -139,8 +142,11 @@ private:
         if (step.named.contains("client")) reply.client_id = step.named.at("client");
         note(world_.reply(reply));
     }
-    void keyed_ack(std::uint64_t request, std::uint64_t sequence) {
-        note(world_.reply(KeyedAck{"tea", request, {sequence}, 1, {9}, 100 + sequence}));
+    void keyed_ack(const Step& step) {
+        KeyedAck reply{"tea", requests_.at(step.words.at(1)), {step.number(2)}, 1, {9}, 100 + step.number(2)};
+        for (std::size_t at = 3; at < step.words.size(); at += 2)
+            reply.others.push_back({requests_.at(step.words[at]), {step.number(at + 1)}, 1});
+        note(world_.reply(reply));
     }
     /// It goes over the wire, which can carry a code that this version does not know.
     void reject(std::string_view kind, std::uint64_t number, std::string_view code) {
@@ -173,10 +179,15 @@ private:
                                        hello->session_epoch.value, shown(hello->cursor)));
             if (hello->ephemeral) log_.back() += " ephemeral";
         }
-        if (const auto* keyed = std::get_if<KeyedPush>(&request)) {
-            const auto name = shown(std::string{MessageReader{*keyed}.next().payload});
-            requests_[name] = keyed->request;
-            log_.push_back("keyed " + name);
+        if (is_one_of<KeyedPush, KeyedBatch>(request)) {
+            const auto* batch = std::get_if<KeyedBatch>(&request);
+            log_.emplace_back("keyed");
+            for (const auto frame : batch != nullptr ? batch->frames() : std::vector{send.frame.bytes()}) {
+                const auto keyed = std::get<KeyedPush>(decode_taken(frame).value());
+                const auto name = shown(std::string{MessageReader{keyed}.next().payload});
+                requests_[name] = keyed.request;
+                log_.back() += " " + name;
+            }
         }
         if (const auto* batch = std::get_if<PushRequest>(&request)) {
             log_.push_back(fmt::format("push {}", batch->first.value));

@@ -125,6 +125,31 @@ BOOST_FIXTURE_TEST_CASE(a_batch_stays_together_whatever_its_timestamps, KeyedFix
     BOOST_TEST((take_replies_of<KeyedAck>() == std::vector<KeyedAck>{{"tea", 9, {2}, 3, {1}, 0}}));
 }
 
+BOOST_FIXTURE_TEST_CASE(the_pushes_of_a_keyed_batch_share_an_ack_but_not_their_outcome, KeyedFixture) {
+    const auto push = [](std::uint64_t request, std::string_view key, std::string_view text) {
+        return Blob::of(encode_keyed_push("tea", request, {"", key, 0, ""}, {{0, text}}));
+    };
+    const auto batch = [&](const char* from, const std::vector<Blob>& pushes) {
+        arrive(from, Blob::of(encode_keyed_batch("tea", pushes)));
+    };
+    batch("a", {push(1, "k", "one"), push(2, "l", "two"), push(3, "k", "one"), push(4, "k", "other"),
+                push(5, "m", "three")});
+    batch("b", {push(1, "n", "four")});
+    arrive("b", push(2, "o", "five"));
+    round();
+    BOOST_TEST(take_replies().empty());
+    make_durable();
+    std::vector<ClientReply> replies;
+    for (const auto& reply : take_replies()) replies.push_back(reply.reply);
+    BOOST_REQUIRE_EQUAL(replies.size(), 5U);
+    BOOST_TEST((replies[0] == ClientReply{KeyedAck{"tea", 1, {1}, 1, {1}, 0, {{2, {2}, 1}, {3, {1}, 1}}}}));
+    BOOST_TEST((std::get<KeyedReject>(replies[1]).request == 4 &&
+                std::get<KeyedReject>(replies[1]).code == RejectCode::conflict));
+    BOOST_TEST((replies[2] == ClientReply{KeyedAck{"tea", 5, {3}, 1, {1}, 0}}));
+    BOOST_TEST((replies[3] == ClientReply{KeyedAck{"tea", 1, {4}, 1, {1}, 0}}));
+    BOOST_TEST((replies[4] == ClientReply{KeyedAck{"tea", 2, {5}, 1, {1}, 0}}));
+}
+
 BOOST_FIXTURE_TEST_CASE(clients_and_scopes_and_parts_have_separate_keys, KeyedFixture) {
     for (int turn = 0; turn < 2; ++turn) {
         for (const auto* client : {"a", "ab"}) {

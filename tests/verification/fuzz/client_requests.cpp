@@ -74,6 +74,7 @@ private:
         if (step == Step::keyed_push) {
             const auto key = std::to_string(number.value);
             frame = Blob::of(encode_keyed_push(id, 1, {"", key, 0, std::to_string(below(2))}, {{1, "milk"}}));
+            if (instance.value == 2) frame = Blob::of(encode_keyed_batch(id, std::array{frame, frame}));
         }
         if (step == Step::text_with_options) frame = Blob::copy(id);
         const auto options = step == Step::text_with_options ? Blob::copy(input.short_text()) : Blob{};

@@ -39,6 +39,8 @@ std::vector<Bytes> requests() {
             Bytes{with_options.begin(), with_options.end()},
             encode(ByeRequest{"alice", {7}}),
             encode_keyed_push("alice", 1, {"shop", "key", 2, "hash"}, {{1, "hello"}}),
+            encode_keyed_batch(
+                "alice", std::vector(2, Blob::of(encode_keyed_push("alice", 1, {"", "key", 0, ""}, {{1, "hi"}})))),
             encode(StatusRequest{}),
             encode(NodesRequest{}),
             encode_push("alice", {7}, {1}, {{1'700'000'000'000'000, "hello"}, {2, "there"}})};
@@ -102,6 +104,7 @@ std::vector<Bytes> replies() {
             encode(ClientReply{Reject{"alice", {3}, RejectCode::gap, "why"}}),
             encode(ClientReply{ByeReply{"alice"}}),
             encode(ClientReply{KeyedAck{"alice", 1, {2}, 3, {4}, 5}}),
+            encode(ClientReply{KeyedAck{"alice", 1, {2}, 3, {4}, 5, {{6, {7}, 8}}}}),
             encode(ClientReply{KeyedReject{"alice", 1, RejectCode::conflict, "why"}}),
             encode(ClientReply{StatusReply{"{}"}}),
             encode(ClientReply{NodesReply{{5}, {"127.0.0.1:5000"}}})};
