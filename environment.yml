@@ -23,6 +23,7 @@ dependencies:
   - fmt
   - cpp-expected
   - nlohmann_json
+  - tsl_robin_map
   - isa-l
   - xxhash
   - openssl

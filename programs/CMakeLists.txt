@@ -5,7 +5,7 @@
 
 # For `aneld` and `anel`.
 add_library(ring_reading STATIC)  # reading and search
-target_link_libraries(ring_reading PUBLIC ring_ledger PRIVATE PkgConfig::xxhash)
+target_link_libraries(ring_reading PUBLIC ring_ledger PRIVATE PkgConfig::xxhash tsl::robin_map)
 add_library(ring_shared STATIC)  # the other features that work on a data folder, and a node's settings
 target_link_libraries(ring_shared PUBLIC ring_reading ring_transport)
 add_library(ring_node STATIC)  # the features that only a node has, and the code that starts them

@@ -3,13 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <deque>
 
 #include "client/src/checks.hpp"
 #include "client/src/clock.hpp"
 #include "client/src/feed_source.hpp"
 #include "client/src/fork_guard.hpp"
 #include "client/src/outage_warning.hpp"
+#include "client/src/received_messages.hpp"
 #include "common/base/try.hpp"
 #include "common/reading/named_reader.hpp"
 #include "common/reading/tailer.hpp"
@@ -62,6 +62,7 @@ public:
 
     tl::expected<std::optional<ReadMessage>, Unreadable> next(std::chrono::milliseconds timeout) {
         if (is_inherited()) return tl::unexpected{Unreadable{ForkGuard::error(), {}}};
+        if (!named_ && !received_.empty()) return received_.take();  // nothing else can be due
         const auto deadline = deadline_after(timeout);
         do {
             if (const auto stepped = step(deadline); !stepped) {
@@ -71,10 +72,8 @@ public:
             outage_.update(last_error_, now());
         } while (received_.empty() && time_until(deadline).count() > 0);
         if (received_.empty()) return std::nullopt;
-        auto message = std::move(received_.front());
-        received_.pop_front();
-        if (named_) given_ = parse_cursor(message.cursor);
-        return message;
+        if (named_) given_ = received_.next_cursor();
+        return received_.take();
     }
 
     tl::expected<bool, Unreadable> done(std::chrono::milliseconds timeout) {
@@ -103,11 +102,11 @@ private:
         if (named_ && !given_ && !ANEL_TRY(take_name(deadline))) return {};
         if (named_) ANEL_TRY(named_->commit_if_due(*given_, now()));
         if (!received_.empty()) return {};
-        if (broken_) return tl::unexpected{*broken_};
+        if (received_.error()) return tl::unexpected{*received_.error()};
         const auto rounds = ANEL_TRY(tailer_->next(time_until(deadline)));
         if (!rounds.empty() || tailer_->has_caught_up()) last_error_.clear();
-        for (const auto& round : rounds) take(round);
-        if (received_.empty() && broken_) return tl::unexpected{*broken_};
+        received_.start(rounds, tailer_->cursor().ledger);
+        if (received_.empty() && received_.error()) return tl::unexpected{*received_.error()};
         return {};
     }
 
@@ -129,28 +128,13 @@ private:
                 error.resume.value != 0 ? std::optional{error.resume} : std::nullopt};
     }
 
-    void take(const RoundText& round) {
-        if (broken_) return;
-        MessageParser parser{round};
-        while (const auto* message = parser.next()) {
-            const auto payload = message->payload();
-            if (!payload) break;
-            const auto fields = message->client.value_or(ParsedMessage::ClientFields{});
-            received_.push_back({message->sequence, round.round, round.wall_us, message->node, std::string{*payload},
-                                 to_text(Cursor{tailer_->cursor().ledger, message->sequence, round.hash}),
-                                 std::string{fields.client_id}, fields.client_sequence, fields.timestamp});
-        }
-        if (!parser.is_whole()) broken_ = not_messages(round);
-    }
-
     std::unique_ptr<FeedSource> source_;
     Selection selection_;
     OutageWarning outage_;
     std::optional<NamedReader> named_;
     std::optional<Tailer> tailer_;  ///< unset until the committed cursor is known
     std::optional<Cursor> given_;   ///< the position after the last message returned; only set for named readers
-    std::deque<ReadMessage> received_;
-    std::optional<ReadError> broken_;  ///< a parse error to report once `received_` has been drained
+    ReceivedMessages received_;
     std::string last_error_;
 };
 

@@ -42,13 +42,7 @@ bool output_has_colors() { return output_is_terminal() && variable("NO_COLOR").e
 
 std::string printable(std::string_view text) {
     std::string line;
-    // Keep backslashes, because parts of the text may already be escaped.
-    for (auto at = text.find('\\'); at != text.npos; at = text.find('\\')) {
-        append_escaped(line, text.substr(0, at));
-        line += '\\';
-        text.remove_prefix(at + 1);
-    }
-    append_escaped(line, text);
+    append_printable(line, text);
     return line;
 }
 

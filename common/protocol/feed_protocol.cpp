@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 
 #include "common/base/try.hpp"
@@ -53,11 +54,14 @@ std::uint64_t one_if(bool is_true) { return is_true ? 1 : 0; }
 
 tl::unexpected<Error> bad_frame(std::string text) { return failure(ErrorCode::malformed, std::move(text)); }
 
-Result<FeedRequest> read_find(FieldReader& reader) {
+Result<FeedRequest> read_find(FieldReader& reader, std::uint32_t fields) {
     Search search;
     if (!read_field(reader, search.since)) return reader.wrong("since", "microseconds since 1970, or 0");
     if (!read_field(reader, search.until)) return reader.wrong("until", "microseconds since 1970, or 0");
     if (!read_field(reader, search.offset)) return reader.wrong("the offset", whole_number);
+    if (fields == 3) return search;
+    auto& counted = search.counted.emplace();
+    if (!read_fields(reader, counted.first, counted.last)) return reader.wrong("the range to count", "two sequences");
     return search;
 }
 
@@ -85,12 +89,13 @@ Result<FeedRequest> read_read(FieldReader& reader, std::string_view kind, std::u
     return read;
 }
 
-std::optional<FeedAnswer> read_bounds(FieldReader& reader) {
+std::optional<FeedAnswer> read_bounds(FieldReader& reader, bool has_count) {
     Bounds bounds;
     std::string_view format;
     if (!read_hash(reader, bounds.ledger.value)) return std::nullopt;
     read_fields(reader, format, bounds.oldest, bounds.end, bounds.first, bounds.last, bounds.unnumbered_bytes,
                 bounds.is_replica);
+    if (has_count && reader.skip(1)) bounds.count = reader.number();
     if (!reader.ok() || bounds.oldest.value == 0 || bounds.first.value == 0) return std::nullopt;
     bounds.format = format == name_of(OutputFormat::jsonl) ? OutputFormat::jsonl : OutputFormat::classic;
     if (format != name_of(bounds.format))
@@ -149,6 +154,7 @@ void put_sender(Packer& packer, const std::optional<ParsedMessage::ClientFields>
 /// Writes a row for each message. Returns false if the round's text cannot be parsed.
 bool put_rows(Packer& packer, LedgerId ledger, const RoundText& round) {
     MessageParser parser{round, Erased::keep};  // readers refuse a gap
+    RoundCursors cursors{ledger, round.hash};
     while (const auto* parsed = parser.next()) {
         packer.pack_array(9);
         put(packer, parsed->sequence);
@@ -157,16 +163,26 @@ bool put_rows(Packer& packer, LedgerId ledger, const RoundText& round) {
         if (parsed->is_erased) packer.pack_nil();
         else put(packer, parsed->node);
         put(packer, Binary{parsed->payload().value_or("")});
-        put(packer, to_text(Cursor{ledger, parsed->sequence, round.hash}));
+        put(packer, cursors.text_of(parsed->sequence));
         put_sender(packer, parsed->client);
     }
     return parser.is_whole();
 }
 
+/// Returns a sink with room for the batch's text, so that it is copied only once.
+ByteSink sink_for(const ReadBatch& batch) {
+    constexpr std::size_t head_bytes = 128;
+    ByteSink sink;
+    sink.bytes.reserve(std::ranges::fold_left(batch.rounds, head_bytes, [](std::size_t bytes, const RoundText& round) {
+        return bytes + head_bytes + round.text.size();
+    }));
+    return sink;
+}
+
 }  // namespace
 
 ReadResult<Bytes> encode_rows(const ReadBatch& batch) {
-    ByteSink sink;
+    auto sink = sink_for(batch);
     Packer packer{sink};
     packer.pack_array(5);
     put(packer, feed_protocol_version);
@@ -174,12 +190,7 @@ ReadResult<Bytes> encode_rows(const ReadBatch& batch) {
     put(packer, to_text(batch.next));
     put(packer, batch.end);
     std::uint64_t rows = 0;
-    std::size_t text_bytes = 0;
-    for (const auto& round : batch.rounds) {
-        rows += round.count;
-        text_bytes += round.text.size();
-    }
-    sink.bytes.reserve(text_bytes);
+    for (const auto& round : batch.rounds) rows += round.count;
     packer.pack_array(static_cast<std::uint32_t>(rows));
     for (auto round = batch.rounds.begin(); round != batch.rounds.end(); ++round) {
         if (put_rows(packer, batch.next.ledger, *round)) continue;
@@ -205,7 +216,11 @@ Bytes encode(const FeedRequest& request) {
     }
     if (const auto* filtered = std::get_if<FeedSearch>(&request)) return encode_search(*filtered);
     const auto& search = std::get<Search>(request);
-    return message(feed_protocol_version, "find", Signed{search.since}, Signed{search.until}, search.offset);
+    const auto with = [&](const auto&... range) {
+        return message(feed_protocol_version, "find", Signed{search.since}, Signed{search.until}, search.offset,
+                       range...);
+    };
+    return search.counted ? with(search.counted->first, search.counted->last) : with();
 }
 
 Bytes encode(const FeedAnswer& answer) {
@@ -216,8 +231,14 @@ Bytes encode(const FeedAnswer& answer) {
     }
     if (const auto* batch = std::get_if<ReadBatch>(&answer)) {
         const auto next = to_text(batch->next);
-        if (!batch->begins_file) return message(feed_protocol_version, "batch", next, batch->end, batch->rounds);
-        return message(feed_protocol_version, "batch", next, batch->end, batch->rounds, one_if(*batch->begins_file));
+        auto sink = sink_for(*batch);
+        Packer packer{sink};
+        const auto put_with = [&](const auto&... begins) {
+            put_message(packer, feed_protocol_version, "batch", next, batch->end, batch->rounds, begins...);
+        };
+        if (batch->begins_file) put_with(one_if(*batch->begins_file));
+        else put_with();
+        return std::move(sink.bytes);
     }
     if (const auto* committed = std::get_if<CommittedCursor>(&answer)) {
         return message(feed_protocol_version, "committed", text_if_any(committed->cursor),
@@ -227,9 +248,12 @@ Bytes encode(const FeedAnswer& answer) {
         return message(feed_protocol_version, "matches", to_text(matches->next), matches->end, matches->parts);
     const auto& bounds = std::get<Bounds>(answer);
     constexpr std::uint64_t supports_fetch = 1;
-    return message(feed_protocol_version, "bounds", hash_text(bounds.ledger.value), name_of(bounds.format),
-                   bounds.oldest, bounds.end, bounds.first, bounds.last, bounds.unnumbered_bytes,
-                   one_if(bounds.is_replica), supports_fetch);
+    const auto with = [&](const auto&... count) {
+        return message(feed_protocol_version, "bounds", hash_text(bounds.ledger.value), name_of(bounds.format),
+                       bounds.oldest, bounds.end, bounds.first, bounds.last, bounds.unnumbered_bytes,
+                       one_if(bounds.is_replica), supports_fetch, count...);
+    };
+    return bounds.count ? with(*bounds.count) : with();
 }
 
 Result<FeedRequest> decode_feed_request(BytesView frame) {
@@ -257,13 +281,14 @@ Result<FeedRequest> decode_feed_request(BytesView frame) {
         return bad_frame(
             fmt::format("commit must have 3 or 4 fields (name, cursor, make, rewind), but has {}", fields));
     }
-    if (kind == "find" && fields != 3) {
-        return bad_frame(fmt::format("find must have 3 fields (since, until, offset), but has {}", fields));
+    if (kind == "find" && fields != 3 && fields != 5) {
+        return bad_frame(
+            fmt::format("find must have 3 or 5 fields (since, until, offset, from, to), but has {}", fields));
     }
     if (kind == "read" && fields != 2 && fields != 3) {
         return bad_frame(fmt::format("read must have 2 or 3 fields (cursor, bytes, files), but has {}", fields));
     }
-    auto request = kind == "find"     ? read_find(reader)
+    auto request = kind == "find"     ? read_find(reader, fields)
                    : kind == "commit" ? read_commit(reader, fields)
                                       : read_read(reader, kind, fields);
     return request && !reader.done() ? bad_frame("unexpected bytes after the request") : request;
@@ -280,7 +305,8 @@ Result<FeedAnswer> decode_feed_answer(BytesView frame) {
         later = count - known;
         return true;
     };
-    if (is("bounds", 8)) answer = read_bounds(reader);
+    if (is("bounds", 10)) answer = read_bounds(reader, true);
+    else if (is("bounds", 8)) answer = read_bounds(reader, false);
     else if (is("batch", 4))
         answer = read_answer(reader, &ReadBatch::next, &ReadBatch::end, &ReadBatch::rounds, &ReadBatch::begins_file);
     else if (is("batch", 3)) answer = read_answer(reader, &ReadBatch::next, &ReadBatch::end, &ReadBatch::rounds);

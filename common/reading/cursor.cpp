@@ -30,6 +30,14 @@ std::string to_text(const Cursor& cursor) {
     return text;
 }
 
+RoundCursors::RoundCursors(LedgerId ledger, std::uint64_t hash) : text_{to_text({ledger, {}, hash})} {}
+
+std::string_view RoundCursors::text_of(Sequence sequence) {
+    const fmt::format_int digits{sequence.value};
+    const auto begin = text_.find(':') + 1;
+    return text_.replace(begin, text_.find(':', begin) - begin, digits.data(), digits.size());
+}
+
 std::optional<Cursor> parse_cursor(std::string_view text) {
     if (std::ranges::count(text, ':') != 2) return std::nullopt;
     const auto ledger = parse_hash(take_until(':', text));

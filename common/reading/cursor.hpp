@@ -38,4 +38,15 @@ struct Cursor {
     return {parent.value ^ (random % UINT32_MAX + 1)};
 }
 
+/// Formats the cursors of one round's messages, which is much cheaper than calling to_text() for each.
+class RoundCursors {
+public:
+    RoundCursors(LedgerId ledger, std::uint64_t hash);
+    /// The result is valid until the next call.
+    [[nodiscard]] std::string_view text_of(Sequence sequence);
+
+private:
+    std::string text_;
+};
+
 }  // namespace anel

@@ -118,6 +118,7 @@ const ParsedMessage* MessageParser::next() {
     do {
         if (left_ == 0 || message_.is_malformed_) return nullptr;
         message_.payload_.reset();
+        message_.is_verbatim_object = false;
         auto text = rest_;
         message_.is_erased = !(text.starts_with('{') ? parse_jsonl(text) : parse_classic(text));
         if (message_.is_erased && !parse_erased(text = rest_)) return nullptr;
@@ -190,6 +191,7 @@ bool MessageParser::parse_payload(std::string_view members) {
     const bool has_json = members.ends_with('}');
     if (take_prefix(members, json_key)) {
         message_.is_base64 = false;
+        message_.is_verbatim_object = true;
         message_.payload_ = members;
         return has_json && members.starts_with('{');
     }

@@ -43,9 +43,10 @@ public:
     Sequence sequence;
     NodeId node;
     std::optional<ClientFields> client;
-    std::string_view text;      ///< the message's raw lines in the output
-    bool is_base64 = false;     ///< true if the payload is base64-encoded rather than escaped
-    bool is_erased = false;     ///< it has only its sequence and its text; see erased_line.hpp
+    std::string_view text;            ///< the message's raw lines in the output
+    bool is_base64 = false;           ///< true if the payload is base64-encoded rather than escaped
+    bool is_verbatim_object = false;  ///< the payload is the line's `json`, which its writer has checked
+    bool is_erased = false;           ///< it has only its sequence and its text; see erased_line.hpp
     bool has_old_head = false;  ///< a `jsonl` line of formats 1 to 7, with `container` for `node`, and perhaps no time
 
     /// Returns the original payload. It is decoded lazily, because many readers never need it. If the encoding is

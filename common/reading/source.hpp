@@ -16,11 +16,18 @@
 
 namespace anel {
 
+struct SequenceRange {
+    Sequence first;
+    Sequence last;
+    friend bool operator==(const SequenceRange&, const SequenceRange&) = default;
+};
+
 /// Selects messages by time or by byte offset.
 struct Search {
-    WallTime since = 0;        ///< the earliest round time, or 0 for no limit
-    WallTime until = 0;        ///< the latest round time, or 0 for no limit
-    std::uint64_t offset = 0;  ///< only messages that start at or after this offset in the output
+    WallTime since = 0;                      ///< the earliest round time, or 0 for no limit
+    WallTime until = 0;                      ///< the latest round time, or 0 for no limit
+    std::uint64_t offset = 0;                ///< only messages that start at or after this offset in the output
+    std::optional<SequenceRange> counted{};  ///< asks for Bounds::count
     [[nodiscard]] bool is_late(WallTime time) const { return until != 0 && time > until; }
     [[nodiscard]] bool is_early(WallTime time) const { return since != 0 && time < since; }
     friend bool operator==(const Search&, const Search&) = default;
@@ -42,6 +49,9 @@ struct Bounds {
     /// output.
     std::uint64_t unnumbered_bytes = 0;
     bool is_replica = false;  ///< the folder is a replica, so other machines may have more messages
+    /// How many messages of Search::counted are within the search's times, and not erased. Unset if it takes reading
+    /// them to find out, for example because some are missing.
+    std::optional<std::uint64_t> count{};
     friend bool operator==(const Bounds&, const Bounds&) = default;
 };
 

@@ -7,30 +7,24 @@
 #include <utility>
 
 #include "common/text/base64.hpp"
+#include "common/text/length_before.hpp"
 #include "common/text/text_scan.hpp"
 
 namespace anel {
 namespace {
 
-/// Returns the length in bytes of the first character, or 0 if it must be escaped. We escape invalid UTF-8, control
-/// characters (C0, DEL and C1), the line and paragraph separators (U+2028 and U+2029), and the backslash.
-std::size_t printable_length(std::string_view text) {
-    const std::size_t length = utf8_length(text);
-    const auto at = [&](std::size_t index) { return static_cast<unsigned char>(text[index]); };
-    if (length == 1 && (at(0) < 0x20 || at(0) == 0x7f || at(0) == '\\')) return 0;
-    if (length == 2 && at(0) == 0xc2 && at(1) < 0xa0) return 0;
-    if (length == 3 && at(0) == 0xe2 && at(1) == 0x80 && (at(2) == 0xa8 || at(2) == 0xa9)) return 0;
-    return length;
-}
-
 /// Quotes are escaped and unescaped in chunks of this size, using a stack buffer.
 constexpr std::size_t quoted_part_bytes = 2048;
 
 /// Removes and returns the text before the first character that must be escaped.
-[[gnu::flatten]] std::string_view take_printable(std::string_view& text) {
+/// @param keeps_backslashes  whether they need no escape
+[[gnu::flatten]] std::string_view take_printable(std::string_view& text, bool keeps_backslashes) {
     const auto whole = text;
+    const std::uint8_t stop = keeps_backslashes ? 0 : '\\';
+    const auto is_special = [stop](auto byte) { return (byte < ' ') | (byte > '~') | (byte == stop); };
     while (!text.empty()) {
-        const std::size_t length = is_plain(text.front()) ? plain_length(text) : printable_length(text);
+        const bool is_ascii = static_cast<unsigned char>(text.front()) < 0x80;
+        const std::size_t length = is_ascii ? length_before(text, is_special) : printable_length(text);
         if (length == 0) break;
         text.remove_prefix(length);
     }
@@ -62,6 +56,11 @@ constexpr Spellings spellings_of(char kind, unsigned digits, std::initializer_li
     return all;
 }
 constexpr auto classic_spellings = spellings_of('x', 2, {{'\n', 'n'}, {'\r', 'r'}, {'\t', 't'}, {'\\', '\\'}});
+constexpr auto printable_spellings = [] {
+    auto all = classic_spellings;
+    all['\\'] = {{'\\'}, 1};
+    return all;
+}();
 constexpr auto json_spellings = spellings_of('u', 4, {{'"', '"'}, {'\\', '\\'}});
 /// For text that is JSON already. Its backslashes begin escapes, and its line breaks and tabs are between tokens.
 constexpr auto one_line_spellings = [] {
@@ -71,18 +70,27 @@ constexpr auto one_line_spellings = [] {
     return all;
 }();
 
+constexpr bool keeps_backslashes(const Spellings& spellings) { return spellings['\\'].size == 1; }
+
 /// Moves a few bytes from `raw` to `text`, and stops early at a printable character that is not ASCII. Binary data needs
 /// millions of escapes, and appending them one by one could exceed the token timeout.
-void append_classic_bytes(std::string& text, std::string_view& raw) {
+void append_classic_bytes(std::string& text, std::string_view& raw, const Spellings& spellings) {
     std::array<char, 64> buffer;
     std::size_t used = 0;
     for (; !raw.empty() && used + sizeof(Spelling) <= buffer.size(); raw.remove_prefix(1)) {
         const auto byte = static_cast<unsigned char>(raw.front());
         if (byte >= 0xc2 && printable_length(raw) > 0) break;
-        std::memcpy(&buffer[used], &classic_spellings[byte], sizeof(Spelling));
-        used += classic_spellings[byte].size;
+        std::memcpy(&buffer[used], &spellings[byte], sizeof(Spelling));
+        used += spellings[byte].size;
     }
     text.append(buffer.data(), used);
+}
+
+void append_classic_text(std::string& text, std::string_view raw, const Spellings& spellings) {
+    while (!raw.empty()) {
+        text += take_printable(raw, keeps_backslashes(spellings));
+        if (!raw.empty()) append_classic_bytes(text, raw, spellings);
+    }
 }
 
 /// Like append_classic_bytes(), but for JSON, which escapes whole characters. Returns how many bytes of `raw` it has
@@ -123,9 +131,9 @@ void append_json_plain(std::string& text, std::string_view plain) {
 }
 
 /// Appends text with JSON's escapes. Returns false, leaving partial output, if `raw` is not valid UTF-8.
-bool append_json_text(std::string& text, std::string_view raw, const Spellings& spellings, auto append_printable) {
+bool append_json_text(std::string& text, std::string_view raw, const Spellings& spellings, auto append_plain) {
     while (!raw.empty()) {
-        append_printable(text, take_printable(raw));
+        append_plain(text, take_printable(raw, keeps_backslashes(spellings)));
         if (raw.empty()) break;
         const std::size_t length = append_json_characters(text, raw, spellings);
         if (length == 0) return false;
@@ -169,6 +177,15 @@ std::size_t utf8_length(std::string_view text) {
     return 0;
 }
 
+std::size_t printable_length(std::string_view text) {
+    const std::size_t length = utf8_length(text);
+    const auto at = [&](std::size_t index) { return static_cast<unsigned char>(text[index]); };
+    if (length == 1 && (at(0) < 0x20 || at(0) == 0x7f || at(0) == '\\')) return 0;
+    if (length == 2 && at(0) == 0xc2 && at(1) < 0xa0) return 0;
+    if (length == 3 && at(0) == 0xe2 && at(1) == 0x80 && (at(2) == 0xa8 || at(2) == 0xa9)) return 0;
+    return length;
+}
+
 std::optional<unsigned> take_hex(std::string_view& text, std::size_t digits) {
     unsigned number = 0;
     if (text.size() < digits) return std::nullopt;
@@ -196,11 +213,10 @@ bool is_utf8(std::string_view text) {
 }
 
 void append_escaped(std::string& text, std::string_view payload) {
-    while (!payload.empty()) {
-        text += take_printable(payload);
-        append_classic_bytes(text, payload);
-    }
+    append_classic_text(text, payload, classic_spellings);
 }
+
+void append_printable(std::string& text, std::string_view raw) { append_classic_text(text, raw, printable_spellings); }
 
 void append_json_member(std::string& text, std::string_view key, std::string_view raw) {
     text += '"';

@@ -10,6 +10,8 @@ namespace anel {
 /// Appends `payload` to `text`, escaping backslashes and unprintable bytes as `\\`, `\n`, `\t`, `\r` or `\xNN`. For
 /// example, the three bytes 'a', line feed, 0xff become `a\n\xff`.
 void append_escaped(std::string& text, std::string_view payload);
+/// Like append_escaped(), but keeps backslashes, because parts of the text may already be escaped.
+void append_printable(std::string& text, std::string_view raw);
 
 /// Appends `"key":"text"` to a JSON object. If the value is not valid UTF-8, appends `"key_base64":"..."` instead.
 void append_json_member(std::string& text, std::string_view key, std::string_view raw);
@@ -30,5 +32,9 @@ void append_utf8(std::string& text, unsigned code_point);
 
 /// Returns true if the text is valid UTF-8. Control characters are allowed.
 [[nodiscard]] bool is_utf8(std::string_view text);
+
+/// Returns the length in bytes of the first character, or 0 if it must be escaped. We escape invalid UTF-8, control
+/// characters (C0, DEL and C1), the line and paragraph separators (U+2028 and U+2029), and the backslash.
+[[nodiscard]] std::size_t printable_length(std::string_view text);
 
 }  // namespace anel

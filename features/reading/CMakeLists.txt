@@ -1,6 +1,6 @@
 # Reads messages from a data folder, and the commands read, watch, export, mirror and reader.
 target_sources(ring_reading PRIVATE
-  excerpt.cpp excerpt_source.cpp folder_reader.cpp folder_reader_check.cpp folder_reader_commit.cpp
+  excerpt.cpp excerpt_source.cpp folder_reader.cpp folder_reader_check.cpp folder_reader_commit.cpp folder_reader_count.cpp
   folder_source.cpp reader_names.cpp round_lookup.cpp round_watch.cpp erased_list.cpp erased_text.cpp sequence_set.cpp)
 target_sources(command_streams PRIVATE
   commands/csv_cell.cpp commands/rows.cpp commands/time_text.cpp commands/read/context.cpp commands/read/cursor_file.cpp

@@ -68,6 +68,7 @@ ReadResult<Bounds> FolderReader::find(const Search& search) {
                                                                   search.offset, plural(bytes, "byte")));
         }
     }
+    const auto count = search.counted ? ANEL_TRY(count_without_reading(search)) : std::nullopt;
     rounds_->close_files();
     return Bounds{.ledger = identity.id,
                   .format = identity.format,
@@ -76,7 +77,8 @@ ReadResult<Bounds> FolderReader::find(const Search& search) {
                   .first = found->first,
                   .last = found->last,
                   .unnumbered_bytes = identity.unnumbered_bytes,
-                  .is_replica = ANEL_TRY(is_replica(rounds_->ledger().folders))};
+                  .is_replica = ANEL_TRY(is_replica(rounds_->ledger().folders)),
+                  .count = count};
 }
 
 Result<Sequence> FolderReader::find_by_offset(std::uint64_t offset) {

@@ -108,6 +108,8 @@ private:
     [[nodiscard]] Result<Sequence> next_readable(Sequence after);
     /// Returns the first message that starts at or after this output offset.
     [[nodiscard]] Result<Sequence> find_by_offset(std::uint64_t offset);
+    /// Returns Bounds::count.
+    [[nodiscard]] Result<std::optional<std::uint64_t>> count_without_reading(const Search& search);
 
     std::filesystem::path folder_;
     ReadLevel read_level_;

@@ -31,10 +31,6 @@ namespace anel {
 /// missing.
 [[nodiscard]] Result<Sequence> sequence_before(DurableRounds& rounds, Round round);
 
-struct SequenceRange {
-    Sequence first;
-    Sequence last;
-};
 /// Returns the first and last message whose round falls within the search's time range, or nullopt if there are none.
 [[nodiscard]] Result<std::optional<SequenceRange>> find_by_time(DurableRounds& rounds, const Search& search);
 

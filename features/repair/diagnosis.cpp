@@ -26,7 +26,7 @@ public:
         const bool may_prepare = found_.output->has_newest() || options_.mode == RepairMode::adopt;
         if (may_prepare && ANEL_TRY(find_obstacle(view))) return {};
 
-        auto report = ANEL_TRY(verify_ledger(view, *found_.output, VerifyScope::all, options_.progress));
+        auto report = ANEL_TRY(verify_ledger(view, *found_.output, VerifyScope::checksums, options_.progress));
         if (!report.failure) {
             found_.findings = std::move(report);
             return {};

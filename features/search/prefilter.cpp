@@ -5,12 +5,15 @@
 #include <cstring>
 
 #include "common/text/escape.hpp"
+#include "features/search/search_text.hpp"
 
 namespace anel {
 namespace {
 
 /// With more than this, parsing each message is faster than a search for each alternative.
 constexpr std::size_t alternatives_max = 32;
+/// A shorter run is in too many lines, so it pays to look for characters outside ASCII too.
+constexpr std::size_t selective_run_bytes = 3;
 
 /// Returns the two longest runs, the longer one first. They may be empty.
 std::array<std::string_view, 2> longest_runs(std::string_view text) {
@@ -23,6 +26,17 @@ std::array<std::string_view, 2> longest_runs(std::string_view text) {
         text.remove_prefix(std::min(run.size() + 1, text.size()));
     }
     return longest;
+}
+
+/// Returns the characters outside ASCII that the output never escapes by itself.
+std::vector<std::string_view> printable_non_ascii(std::string_view text) {
+    std::vector<std::string_view> found;
+    while (!text.empty()) {
+        const std::size_t length = printable_length(text);
+        if (length > 1) found.push_back(text.substr(0, length));
+        text.remove_prefix(std::max<std::size_t>(length, 1));
+    }
+    return found;
 }
 
 }  // namespace
@@ -38,9 +52,24 @@ Prefilter::Run Prefilter::run_of(std::string_view text, bool ignores_case) {
 }
 
 void Prefilter::require(std::string_view text, bool ignores_case) {
-    for (const auto run : longest_runs(text)) {
+    const auto runs = longest_runs(text);
+    for (const auto run : runs) {
         if (!run.empty()) required_.push_back({run_of(run, ignores_case)});
     }
+    if (runs[0].size() >= selective_run_bytes) return;
+    const auto others = printable_non_ascii(text);
+    if (!others.empty()) require_character(others.front(), ignores_case);
+    if (others.size() > 1) require_character(others.back(), ignores_case);
+}
+
+void Prefilter::require_character(std::string_view character, bool ignores_case) {
+    auto& spellings = required_.emplace_back();
+    const auto allow = [&](std::string_view variant) {
+        spellings.push_back({Needle{variant}});
+        spellings.push_back({Needle{first_json_escape(variant), true}});
+    };
+    if (ignores_case) std::ranges::for_each(case_variants(character), allow);
+    else allow(character);
 }
 
 void Prefilter::require_one_of(const std::set<std::string, std::less<>>& texts) {

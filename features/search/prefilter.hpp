@@ -2,7 +2,8 @@
 //
 // Every encoding of a payload keeps its printable ASCII as it is, with three exceptions: `"`, `\` and `/` may get a
 // backslash, a JSON encoder may write any character as `\u00XX`, and a payload may be in base64. So a match needs the
-// pattern's runs of other printable ASCII in its line, unless that line has such an escape or base64.
+// pattern's runs of other printable ASCII in its line, unless that line has such an escape or base64. Any other printable
+// character is either there as it is, or as its JSON escape.
 #pragma once
 
 #include <bitset>
@@ -40,6 +41,7 @@ private:
     };
     using Alternatives = std::vector<Run>;
 
+    void require_character(std::string_view character, bool ignores_case);
     [[nodiscard]] Run run_of(std::string_view text, bool ignores_case);
     [[nodiscard]] std::size_t find_run(Run& run, std::size_t begin) const;
     [[nodiscard]] std::size_t find_all_runs(std::size_t line);

@@ -1,7 +1,9 @@
 #include "features/search/search_text.hpp"
 
+#include <fmt/format.h>
 #include <langinfo.h>
 
+#include <array>
 #include <clocale>
 #include <cwctype>
 
@@ -35,6 +37,10 @@ locale_t users_locale() {
 locale_t unicode_locale() {
     static const locale_t locale = utf8_locale("C.UTF-8");
     return locale;
+}
+
+std::wint_t folded_point(std::wint_t point, locale_t unicode) {
+    return ::towlower_l(::towupper_l(point, unicode), unicode);
 }
 
 /// @param character  a valid multibyte UTF-8 character
@@ -119,11 +125,29 @@ std::string fold_case(std::string_view text) {
         const auto size = utf8_length(text.substr(at));
         if (size < 2) continue;
         std::string letter;
-        append_utf8(letter, ::towlower_l(::towupper_l(code_point_of(text.substr(at, size)), unicode), unicode));
+        append_utf8(letter, folded_point(code_point_of(text.substr(at, size)), unicode));
         if (letter.size() == size) letter.copy(folded.data() + at, size);
         at += size - 1;
     }
     return folded;
+}
+
+std::vector<std::string> case_variants(std::string_view character) {
+    // fold_case() keeps a character's length, and no plane after the first two has letters with case.
+    constexpr std::array<std::wint_t, 4> first_of_length{0x80, 0x800, 0x10000, 0x20000};
+    const locale_t unicode = unicode_locale();
+    std::vector<std::string> variants{fold_case(character)};
+    const std::wint_t wanted = code_point_of(variants.front());
+    const std::wint_t end = unicode != nullptr ? first_of_length.at(character.size() - 1) : 0;
+    for (auto point = first_of_length.at(character.size() - 2); point < end; ++point) {
+        if (point != wanted && folded_point(point, unicode) == wanted) append_utf8(variants.emplace_back(), point);
+    }
+    return variants;
+}
+
+std::string first_json_escape(std::string_view character) {
+    const std::wint_t point = code_point_of(character);
+    return fmt::format("\\u{:04x}", point < 0x10000 ? point : 0xd800 + ((point - 0x10000) >> 10U));
 }
 
 bool has_utf8_locale() { return users_locale() != nullptr; }

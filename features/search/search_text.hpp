@@ -24,6 +24,10 @@ void append_json_decoded(std::string& text, std::string_view contents);
 /// unchanged if folding would alter its UTF-8 length. This preserves offsets, and keeps non-ASCII letters from becoming
 /// part of an ASCII word.
 [[nodiscard]] std::string fold_case(std::string_view text);
+/// Returns all characters that fold_case() makes equal to this valid UTF-8 character outside ASCII, itself included.
+[[nodiscard]] std::vector<std::string> case_variants(std::string_view character);
+/// Returns the `\uXXXX` that stands for such a character, or for the first half of its surrogate pair.
+[[nodiscard]] std::string first_json_escape(std::string_view character);
 
 /// Whether the user's locale uses UTF-8. As in grep, that decides whether letters outside ASCII are part of a word.
 [[nodiscard]] bool has_utf8_locale();

@@ -3,21 +3,22 @@
 #include "features/search/word_index.hpp"
 
 #include <fcntl.h>
+#include <tsl/robin_set.h>
 
 #include <algorithm>
 #include <bit>
-#include <unordered_set>
 
+#include "common/base/random_number.hpp"
 #include "common/files/io/bytes.hpp"
 #include "common/hash/crc32c.hpp"
 #include "common/hash/xxh3.hpp"
 #include "common/text/text_scan.hpp"
 #include "features/search/search_text.hpp"
+#include "features/search/word_scanner.hpp"
 
 namespace anel {
 namespace {
 
-constexpr std::size_t word_bytes_min = 5;
 /// A block ends at the first round boundary after this much text.
 constexpr std::size_t word_block_bytes = 256 * 1024;
 /// These values give a false positive rate of about 1 in 300.
@@ -44,6 +45,13 @@ struct BlockHeader {
     std::uint64_t filter_bytes = 0;
 };
 
+/// Keys are hashes already, but senders choose the words, so they must not be able to predict the buckets.
+struct HashOfKey {
+    std::uint64_t factor = random_number() | 1U;
+    std::size_t operator()(WordKey key) const { return key * factor >> 32U; }
+};
+using KeySet = tsl::robin_set<WordKey, HashOfKey>;
+
 /// Calls `each(byte, mask)` for every Bloom filter bit that represents `key`. The bits are chosen by double hashing
 /// (Kirsch and Mitzenmacher, 2006).
 void for_each_probe(WordKey key, std::size_t filter_bytes, const auto& each) {
@@ -65,7 +73,7 @@ bool may_have(BytesView filter, const WordQuery& query) {
 }
 
 /// Returns a block's header, followed by the Bloom filter of its keys.
-Bytes encode_block(const std::unordered_set<WordKey>& keys, const RoundText& last) {
+Bytes encode_block(const KeySet& keys, const RoundText& last) {
     const std::size_t bytes = keys.size() * filter_bits_per_key / 8 + 8;
     Bytes block;
     ByteWriter{block}.number(BlockHeader{last.last().value, last.hash, bytes});
@@ -85,15 +93,6 @@ std::string_view without_last_word(std::string_view text) {
     return text;
 }
 
-/// Short words are not indexed, because they would double the size of the index.
-void append_word_keys(std::vector<WordKey>& keys, std::string_view text) {
-    for (std::size_t begin = 0, end = 0; end <= text.size(); ++end) {
-        if (end < text.size() && is_word_byte(text[end])) continue;
-        if (end - begin >= word_bytes_min) keys.push_back(key_of(text.substr(begin, end - begin), KeyKind::word));
-        begin = end + 1;
-    }
-}
-
 /// Calls `each(address, core)` for everything that looks like an IPv4 address. The core runs from the digit before the
 /// first dot to the digit after the last dot, so the core of `192.0.2.17` is `2.0.2.1`. Substring searches look up the
 /// core, because `92.0.2.1` must also match `192.0.2.17`.
@@ -111,8 +110,8 @@ void for_each_address(std::string_view text, const auto& each) {
     }
 }
 
-void append_text_keys(std::vector<WordKey>& keys, std::string_view text) {
-    append_word_keys(keys, ascii_lower(text));
+void append_text_keys(std::vector<WordKey>& keys, std::string_view text, WordScanner& scanner) {
+    scanner.for_each_word(text, [&](std::string_view word) { keys.push_back(key_of(word, KeyKind::word)); });
     for_each_address(text, [&](std::string_view address, std::string_view core) {
         keys.push_back(key_of(address, KeyKind::word));
         keys.push_back(key_of(core, KeyKind::address_core));
@@ -127,14 +126,15 @@ void append_client_keys(std::vector<WordKey>& keys, std::string_view id) {
     keys.push_back(key_of(id, KeyKind::client));
 }
 
-ReadResult<void> add_round(std::unordered_set<WordKey>& block_keys, const RoundText& round) {
+ReadResult<void> add_round(KeySet& block_keys, const RoundText& round) {
     std::vector<WordKey> keys;
     std::optional<std::string> client;
+    WordScanner scanner;
     return for_each_message(round, [&](const ParsedMessage& message) {
         keys.clear();
         const auto payload = message.payload().value_or("");
-        append_text_keys(keys, payload);
-        if (const auto decoded = without_json_escapes(payload)) append_text_keys(keys, *decoded);
+        append_text_keys(keys, payload, scanner);
+        if (const auto decoded = without_json_escapes(payload)) append_text_keys(keys, *decoded, scanner);
         if (message.client && message.client->client_id != client)
             append_client_keys(keys, client.emplace(message.client->client_id));
         for (const auto key : keys) block_keys.insert(key);
@@ -191,7 +191,8 @@ void WordQuery::require_text(std::string_view text, bool whole_words) {
         text = without_last_word(text);
         while (!text.empty() && is_word_byte(text.front())) text.remove_prefix(1);
     }
-    append_text_keys(all_of, text);
+    WordScanner scanner;
+    append_text_keys(all_of, text, scanner);
 }
 
 void WordQuery::require_one_client(std::span<const std::string> globs) {
@@ -250,7 +251,7 @@ ReadResult<std::uint32_t> make_word_index(FolderReader& reader, std::uint64_t fi
     const Sequence last = reader.manifest().after(file).base_sequence;
     ANEL_TRY(take(bytes_of(*header)));
     std::uint32_t crc = crc32c(bytes_of(*header).subspan(sizeof header->crc));
-    std::unordered_set<WordKey> keys;
+    KeySet keys;
     std::size_t text_bytes = 0;
     for (Cursor cursor{{header->ledger}, {header->base_sequence}, 0}; cursor.sequence < last;) {
         if (!should_continue()) return read_failure(ReadFault::shutting_down, "cancelled by shutdown");

@@ -86,7 +86,8 @@ void RowWriter::append_json(std::string& rows, const RoundText& round, const Par
         // Copy the fields that precede the message. The search cannot match inside a client id, because quotation marks
         // are escaped there.
         if (message.client) rows.append(line.substr(0, line.find(',', line.find(R"(,"timestamp":)") + 1) + 1));
-        append_parsed(rows, payload);
+        if (message.is_verbatim_object) rows.append(R"("message":)").append(payload);
+        else append_parsed(rows, payload);
     } else if (message.client) {
         rows.append(line.substr(0, line.size() - 2));  // without the brace and the line feed
     } else {

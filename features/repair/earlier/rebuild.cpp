@@ -12,6 +12,7 @@
 #include "common/files/data_folder/remove_tree.hpp"
 #include "common/files/io/durable_file.hpp"
 #include "features/keys/key_files.hpp"
+#include "features/reading/erased_list.hpp"
 #include "features/reading/reader_names.hpp"
 #include "features/repair/new_ledger.hpp"
 #include "features/repair/salvage.hpp"
@@ -90,8 +91,10 @@ Result<void> replace_with_rebuilt(Folders& folders, const RebuildPlan& plan, con
     if (size != report.output_bytes)
         return modified_externally("output.txt was changed during the repair", "run this command again");
     auto end = end_of(plan);
-    end.rebuild = [&](const Folders& fresh) {
-        return write_settings(fresh, options.settings).and_then([&] { return write_index(folders, plan, fresh); });
+    end.rebuild = [&](const Folders& fresh) -> Result<void> {
+        ANEL_TRY(write_settings(fresh, options.settings));
+        ANEL_TRY(write_erasure(fresh, erased_list_name, {plan.text.erased}));
+        return write_index(folders, plan, fresh);
     };
     // A line feed would make a torn line look whole, so a space precedes it.
     if (!ANEL_TRY(output.ends_with_line_feed())) ANEL_TRY(output.write_filler(size, size + 2));

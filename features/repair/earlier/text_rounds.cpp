@@ -30,8 +30,7 @@ bool is_well_formed(const RoundText& round) {
     MessageParser parser{round};
     while (const auto* message = parser.next()) {
         const auto payload = message->payload();
-        const bool is_verbatim = message->client && payload && payload->end() == message->text.end() - 2;
-        if (!payload || (is_verbatim && !is_json_object(*payload, stored_depth_max))) return false;
+        if (!payload || (message->is_verbatim_object && !is_json_object(*payload, stored_depth_max))) return false;
     }
     return round.count > 0 && parser.is_whole();
 }
@@ -203,7 +202,14 @@ private:
         file_crc_ = crc32c(bytes_of(last_.text_crc), file_crc_);
         found_.report.messages += round.count;
         found_.damaged_messages = 0;
+        if (round.count_erased() > 0) note_erased(round);
         return emit();
+    }
+
+    void note_erased(const RoundText& round) {
+        for (MessageParser parser{round, Erased::keep}; const auto* message = parser.next();) {
+            if (message->is_erased) found_.erased.add(message->sequence);
+        }
     }
 
     Result<void> emit() const { return options_.on_round ? options_.on_round(files_.back(), last_) : Result<void>{}; }

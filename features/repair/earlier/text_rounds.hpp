@@ -6,6 +6,7 @@
 
 #include <functional>
 
+#include "features/reading/sequence_set.hpp"
 #include "features/repair/verify/verify.hpp"
 #include "ring/ledger/index/round_index.hpp"
 
@@ -26,6 +27,7 @@ struct ScannedText {
     IndexEntry last{.first = {1}, .rising_from = {}, .round = {}};  ///< the last round
     std::uint64_t damaged_messages = 0;                             ///< how many follow that round
     std::uint64_t unnumbered_bytes = 0;                             ///< the size of other text before the first round
+    SequenceSet erased;
     VerifyReport report;  ///< has the findings, and counts `messages` and `output_bytes`
 };
 

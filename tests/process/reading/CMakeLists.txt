@@ -1,4 +1,5 @@
 # Tests of reading, forwarding, exporting and mirroring messages.
+anel_test(count SANITIZED)
 anel_test(export SANITIZED)
 anel_test(forward SANITIZED)
 anel_test(gaps SANITIZED)

@@ -21,8 +21,9 @@ from tests.support.reading import FORMATS, ReadingTest, SingleNodeRing, json_row
 ASCII = os.environ | {"LC_ALL": "C"}
 CLIENTS = ("orders/1", "orders/22", "orders", "billing-eu", 'a"b')
 PIECES = (b" ", b" ", b'"', b'":"', b"\\", b"\n", b"-", b"_", b"\t", b"\\n", "ã".encode(), "\u2028".encode(), b"a", b"u000a",
-          "Ã".encode(), rb"\u00e3", rb"\u0057", rb"\/", rb"\ud83d\ude00", b".", b"7", b"10.0.0.7", b"192.0.2.17")
-ESCAPE = rb'\\ud[89ab][0-9a-f]{2}\\ud[c-f][0-9a-f]{2}|\\u(?!d[89a-f])[0-9a-f]{4}|\\["\\/bfnrt]'
+          "Ã".encode(), rb"\u00e3", rb"\u0057", rb"\/", rb"\ud83d\ude00", b".", b"7", b"10.0.0.7", b"192.0.2.17",
+          rb"\u00C3", "田".encode(), rb"\u7530", "中".encode(), rb"\u4E2d", "😀".encode(), "\x85".encode())
+ESCAPE = rb'\\ud[89ab][0-9a-f]{2}\\ud[c-f][0-9a-f]{2}|\\u(?!d[89a-f])[0-9a-fA-F]{4}|\\["\\/bfnrt]'
 
 
 def archive(ring, number):
@@ -92,6 +93,18 @@ class Matches(Searching):
         for output_format in FORMATS:
             with self.subTest(output_format, seed=SEED):
                 self.check_random_searches(output_format, random.Random(f"{SEED} {output_format}"))
+
+    def test_a_pattern_without_ascii_finds_each_spelling_and_case(self):
+        names = "田中", "中田", "ΟΔΟΣ", "οδος", "Ёж", "ёЖ", "𐐀𐐨", "µ", "Μ"
+        forms = (str, json.dumps, lambda name: json.dumps(name).upper().replace(r"\U", r"\u"), lambda name: json.dumps(name[0]) + name,
+                 lambda name: json.dumps({"name": name}), lambda name: json.dumps({"name": name}, indent=1, ensure_ascii=False))
+        for output_format in FORMATS:
+            ring = self.enterContext(SingleNodeRing(output_format))
+            sent = [(name, form(name).encode()) for form in forms for name in names]
+            ring.write([message for _, message in sent])
+            for wanted in names:
+                for flags, fold in ([], str), (["-i"], str.upper):
+                    self.assert_reads(ring, ["--grep", wanted, *flags], [message for name, message in sent if fold(name) == fold(wanted)])
 
     def check_random_searches(self, output_format, dice):
         def payload():
@@ -235,8 +248,10 @@ class Indexes(Searching):
             self.assertEqual(found("--grep", *options), [6])
         self.assertEqual(found("--client", "sender/1", "--client", "sender/8", "-A", 1), [1, 2, 8, 9])
         self.assertEqual(found("--client", "sender/9"), [9])
-        for options in (["--grep", "user0004", "-w"], ["--grep", "user0006"], ["--client", "sender/4"], ["--client", "*9"], ["-c"]):
+        for options in (["--grep", "user0004", "-w"], ["--grep", "user0006"], ["--client", "sender/4"], ["--client", "*9"],
+                        ["-c", "--grep", "user"]):
             self.assert_fails(self.run_on_sources(ring, *options), 1, "sequence 4 cannot be read")
+        self.assertEqual(self.run_on_sources(ring, "-c"), (0, b"9\n", ""))
         self.assertEqual(found("--grep", "user000", "-n", 3), [7, 8, 9])
         self.assertEqual(found("--grep", "user0006", "-w", "--sequence", "4..6"), [6])  # the node has now cached this index
         os.truncate(archive(ring, 2), 1000)
@@ -262,7 +277,11 @@ class Indexes(Searching):
         key, heads = f"{ring.folder}/signing.key", f"{ring.folder}/heads"
         self.run_ok("sign", "--new-key", "example.com/log", "--signing-key", key)
         self.run_ok("sign", ring.data, "--signing-key", key, "--heads", heads, "--until-end")
-        self.assertIn(".anel/words2/2 is not the word index", run("verify", ring.data, "--heads", heads, "--public-key", f"{key}.pub")[2])
+        audit = "verify", ring.data, "--heads", heads, "--public-key", f"{key}.pub"
+        hint = re.search(r"\.anel/words2/2 is not the word index.*run (rm -f .*), and a node", run(*audit)[2], re.DOTALL)[1]
+        subprocess.run(hint, shell=True, check=True)
+        self.run_ok(*audit)
+        index.write_bytes(good[:-1])
         self.assertIn(b"repaired", self.run_ok("repair", ring.data))
         self.assertFalse(index.exists())
         self.run_ok("verify", ring.data)

@@ -68,7 +68,7 @@ public:
 
 private:
     [[nodiscard]] std::unique_ptr<Sink> make_sink() {
-        if (options_.only_counts) return std::make_unique<Counter>(position_);
+        if (options_.only_counts) return std::make_unique<Counter>(quota_, position_);
         if (options_.counts_values)
             return std::make_unique<FieldCounter>(options_.fields.front(), options_.format, position_);
         MatchRows format{options_, source_.filter()};
@@ -104,7 +104,7 @@ private:
         ANEL_TRY(begin(tailer));
         const Bounds bounds = tailer.bounds();
         if (is_cut_off && selection.follow) report_removed(bounds.oldest);
-        auto scanned = scan(tailer);
+        auto scanned = count_without_reading(bounds) ? ReadResult<void>{} : scan(tailer);
         if (!scanned && !(is_stop(scanned.error()) && selection.follow)) return scanned;
         progress_.clear();
         const bool awaits_context = selection.follow && quota_.is_used_up();
@@ -136,6 +136,20 @@ private:
         const auto text = fmt::format("the log starts at sequence {}; older messages were removed", oldest.value);
         if (options_.selection.search.since != 0) complain("--since: " + text);
         else if ((!source_.filter().passes_all() || options_.counts_values) && isatty(STDERR_FILENO) == 1) warn(text);
+    }
+
+    /// Lets the source count a whole range of sequences. Returns false if it cannot, in which case a scan also finds
+    /// out why.
+    bool count_without_reading(const Bounds& bounds) {
+        const auto& selection = options_.selection;
+        const bool takes_all = source_.filter().passes_all() && !options_.messages_max && !options_.rounds_max;
+        if (!options_.only_counts || !takes_all || selection.follow || options_.saves_position()) return false;
+        auto search = selection.search;
+        search.counted = {examined_->sequence.next(), std::min(bounds.last, selection.last.value_or(bounds.last))};
+        const auto found = await_bounds(source_, search);
+        if (!found || !found->count || found->ledger != bounds.ledger) return false;
+        quota_.take(*found->count);
+        return true;
     }
 
     ReadResult<void> scan(Tailer& tailer) {
@@ -221,8 +235,8 @@ private:
     ProgressLine progress_{options_.command};
     FilteredSource source_{*options_.source, options_.filter, std::move(options_.searcher)};
     SavedPosition position_{options_, warner()};
-    std::unique_ptr<Sink> sink_ = make_sink();
     Quota quota_{options_.messages_max, options_.rounds_max};
+    std::unique_ptr<Sink> sink_ = make_sink();
     std::optional<Cursor> examined_;  ///< the sink has all matches up to here; unset until reading begins
     int exit_code_ = exit_success;
 };

@@ -1,8 +1,11 @@
 #include "features/reading/commands/read/short_rows.hpp"
 
-#include <fmt/format.h>
+#include <fmt/compile.h>
+
+#include <utility>
 
 #include "common/cli/console.hpp"
+#include "common/text/escape.hpp"
 #include "features/reading/commands/time_text.hpp"
 
 namespace anel::command {
@@ -12,9 +15,13 @@ bool ShortRows::append(std::string& rows, const RoundText& round, const ParsedMe
     if (!payload) return false;
     if (marks_gaps_ && last_ != Sequence{} && last_.next() != message.sequence) rows += "--\n";
     last_ = message.sequence;
-    rows +=
-        fmt::format("{} {} {}: ", local_time_text(round.wall_us), message.sequence.value,
-                    message.client ? printable(message.client->client_id) : fmt::format("node {}", message.node.value));
+    const WallTime second = round.wall_us / 1'000'000;
+    if (std::exchange(second_, second) != second) time_ = local_time_text(round.wall_us) + ' ';
+    const fmt::format_int sequence{message.sequence.value};
+    rows.append(time_).append(sequence.data(), sequence.size()) += ' ';
+    if (message.client) append_printable(rows, message.client->client_id);
+    else rows += fmt::format(FMT_COMPILE("node {}"), message.node.value);
+    rows += ": ";
     const auto is_match = highlights_ ? filter_.matches_in(*payload) : std::vector<bool>{};
     std::size_t begin = 0;
     for (std::size_t end = 1; end <= is_match.size(); ++end) {
@@ -23,7 +30,8 @@ bool ShortRows::append(std::string& rows, const RoundText& round, const ParsedMe
         rows += is_match[begin] ? fmt::format("\x1b[1;31m{}\x1b[m", part) : part;
         begin = end;
     }
-    rows.append(printable(payload->substr(begin))) += '\n';
+    append_printable(rows, payload->substr(begin));
+    rows += '\n';
     return true;
 }
 

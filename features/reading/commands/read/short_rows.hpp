@@ -20,6 +20,8 @@ private:
     bool marks_gaps_;
     bool highlights_;
     Sequence last_;
+    std::optional<WallTime> second_;  ///< the one that `time_` shows
+    std::string time_;
 };
 
 }  // namespace anel::command
