@@ -1,10 +1,12 @@
-"""The long run of `./dev chaos --soak MINUTES`: a ring with client keys, rotation, retention, backups and the gateway, under
+"""The long run of `./dev chaos --soak MINUTES`: a ring with client keys, rotation, retention, backups, erasures and the gateway, under
 light load and restarts. It judges every message, and fails if a process or the data folder keeps growing.
 
 Node 0 and the gateway are never restarted, so they would show a leak. Retention deletes the old files, so the messages are
 read from the backup, which keeps them.
 """
 
+import itertools
+import json
 import os
 import pathlib
 import random
@@ -16,16 +18,19 @@ import zmq
 import zmq.auth
 
 import anel
+from tests.support.erasure import files_with
 from tests.support.gateway import Gateway
 from tests.support.process import BINARIES, FAST_FAILOVER, TIMEOUT, TIMEOUT_MS, Ring, wait_until
+from tests.support.ring import SEPARATOR
 from tests.verification.chaos.clients import AckTimes, KeyedClient, TextClient
 from tests.verification.chaos.judge import Judge
 
 NODES = 3
 KEY = "writer"
-SETTINGS = FAST_FAILOVER | {"ANEL_FORMAT": "classic", "ANEL_SEGMENT_BYTES": "262144"}
+SECRET = b"hunter2-secret"
+SETTINGS = FAST_FAILOVER | {"ANEL_FORMAT": "jsonl", "ANEL_SEGMENT_BYTES": "262144"}
 ROTATION = ["--output-seconds", "3", "--compress", "zstd"]
-RETENTION = ["--retention-bytes", "128KiB"]  # about half a minute of the load
+RETENTION = ["--retention-bytes", "256KiB"]  # about half a minute of the load
 TABLE_SIZE = 100_000  # idempotency keys
 # How much each figure may grow without being a leak, beside a tenth of its value.
 SLACK = {"heap in KiB": 1024, "descriptors": 4, "threads": 1, "files": 20}
@@ -49,6 +54,15 @@ def text_of(backup):
     # Digits sort before letters, so output.txt comes last.
     return b"".join(subprocess.check_output(["zstd", "-dc", path]) if path.suffix == ".zst" else path.read_bytes()
                     for _, path in sorted(files.items()))
+
+
+def as_classic(rows):
+    """Returns the text in the format that the judge reads. Erased lines and their records come from the client `erasure`."""
+    def entry(row):
+        is_erasure = "erased" in row or "anel_erased" in row.get("json", {})
+        text = f"erasure {row['sequence']} " if is_erasure else row["message"]
+        return f"Container {row.get('node', 0)} \nMensagem: {text}\n".encode()
+    return b"".join(b"".join(map(entry, members)) + SEPARATOR + b"\n" for _, members in itertools.groupby(rows, lambda row: row["round"]))
 
 
 class WithKey:
@@ -118,6 +132,7 @@ class Soak:
         self.clients = [Texts(ring, "text", seed, acks), KeyedTexts(ring, "keyed", seed, acks),
                         ShortSessions(ring, "session", seed, acks), Posts(gateway, ring, "http", seed, acks)]
         self.samples = {}  # (whose, figure) -> one value for each turn
+        self.erased = []  # sequences
 
     def anel(self, *arguments):
         done = self.ring.anel(*arguments)
@@ -151,7 +166,9 @@ class Soak:
         return self.judge_messages() + self.judge_growth()
 
     def turn(self):
-        """One node leaves, dies or freezes, and comes back. Then each client stores some messages."""
+        """One node leaves, dies or freezes, and comes back. Then each client stores some messages, and a secret is erased."""
+        with anel.Client(self.ring.addresses(), key_file=self.ring.key_file(KEY)) as client:
+            secret = client.send(SECRET, idempotency_key=f"secret {len(self.erased)}", timeout=TIMEOUT).sequence
         node = self.random.choice(self.ring.nodes)
         faults = [(node.pause, node.resume)] + [(node.stop, node.start), (node.kill, node.start)] * (node.id != 0)
         fail, recover = self.random.choice(faults)
@@ -161,6 +178,10 @@ class Soak:
         self.ring.wait_healthy()
         self.wait_acks(30)
         self.back_up()
+        self.anel("erase", self.ring.data, "--sequence", str(secret), "--reason", "soak", "--also", self.backup,
+                  "--key", self.ring.key_file(KEY), "--yes")
+        self.erased.append(secret)
+        assert not (found := files_with(SECRET, self.ring.data)), f"an erased text is in {found}"
         files = sum(len(names) for _, _, names in os.walk(self.ring.data))
         for whose, figures in (("node 0", figures_of(self.ring.nodes[0].pid)), ("the gateway", figures_of(self.gateway.pid)),
                                ("the data folder", {"files": files})):
@@ -178,7 +199,12 @@ class Soak:
                    f"each client gets {more} more acks", step=0.1)
 
     def judge_messages(self):
-        judge = Judge(text_of(self.backup), NODES)
+        rows = list(map(json.loads, filter(bytes.strip, text_of(self.backup).splitlines())))
+        judge = Judge(as_classic(rows), NODES)
+        judge.take("erasure", None)
+        judge.expect([row["sequence"] for row in rows if "erased" in row] == self.erased, "erasures", "other messages were erased")
+        for path in files_with(SECRET, self.ring.data, self.backup):
+            judge.expect(False, "erasures", f"an erased text is in {path}")
         for client in self.filler, *self.clients:
             judge.judge_text(client)
         print(f"soak: {len(judge.messages)} messages", flush=True)
