@@ -1,8 +1,10 @@
-// `bench_events COUNT DAY` prints one day of audit events as JSON lines, each with about 680 bytes and 117 quotes.
-// A few of the 200,000 users cause most of them. The same arguments give the same events.
+// `bench_events COUNT DAY` prints one day of audit events as JSON lines, of about 750 bytes on average.
+// Three encoders have written them, so many have spaces or escapes. A few of the 200,000 users cause most of them.
+// The same arguments give the same events.
 #include <fmt/format.h>
 
 #include <array>
+#include <bit>
 #include <cmath>
 #include <random>
 #include <string>
@@ -12,6 +14,8 @@ namespace {
 constexpr std::array resources{"invoice", "order", "customer", "payment", "shipment", "contract", "ticket", "role"};
 constexpr std::array actions{"create", "update", "update", "read", "read", "delete", "approve", "export"};
 constexpr std::array people{"alba", "boris", "chen", "dalia", "emil", "fatima", "gus", "hana", "ivo", "joy", "kenji"};
+constexpr std::array names{"José Conceição", "Anna Müller", "Li Wei", "Zoë O'Neil",
+                           "Chris Miller",   "田中太郎",    "Ana Sá", "Sam Lee"};
 constexpr std::array fields{"state",        "total",       "currency", "deadline",
                             "billing.town", "billing.zip", "assignee", "remark"};
 constexpr std::array values{"new",
@@ -27,10 +31,37 @@ constexpr std::array values{"new",
                             "paused",
                             "customer asked for a copy",
                             "checked by accounting",
-                            "sent twice by mistake"};
+                            "sent twice by mistake",
+                            R"(wrote: \"please call\"\nno answer)"};
 constexpr std::array browsers{"Mozilla/5.0 (Macintosh; Intel Mac OS X 15_1) Safari/605.1.15", "curl/8.14.1",
                               "Mozilla/5.0 (Linux; Android 15; Pixel 9) Chrome/140.0.0.0 Mobile", "Go-http-client/2.0",
                               "Mozilla/5.0 (Windows NT 10.0; rv:143.0) Firefox/143.0"};
+
+enum class Encoder { javascript, python, php };
+
+/// Respells compact JSON. Python adds spaces, PHP escapes slashes, and both escape everything outside ASCII.
+std::string as_written_by(Encoder encoder, std::string_view compact) {
+    if (encoder == Encoder::javascript) return std::string{compact};
+    std::string text;
+    bool is_in_string = false;
+    for (std::size_t at = 0; at < compact.size(); ++at) {
+        const auto byte = static_cast<unsigned char>(compact[at]);
+        if (byte >= 0x80) {
+            const int length = std::countl_one(byte);
+            unsigned point = byte & 0x7fU >> length;
+            for (int tail = 1; tail < length; ++tail)
+                point = point << 6U | (static_cast<unsigned char>(compact[++at]) & 0x3fU);
+            text += fmt::format("\\u{:04x}", point);
+            continue;
+        }
+        if (byte == '/' && encoder == Encoder::php) text += '\\';
+        text += compact[at];
+        if (byte == '\\') text += compact[++at];
+        if (byte == '"') is_in_string = !is_in_string;
+        if ((byte == ',' || byte == ':') && !is_in_string && encoder == Encoder::python) text += ' ';
+    }
+    return text;
+}
 
 class Events {
 public:
@@ -48,8 +79,8 @@ public:
                              day_ % 28 + 1, ms / 3'600'000, ms / 60'000 % 60, ms / 1000 % 60, ms % 1000);
         event += fmt::format(R"("action":"{}.{}","outcome":"{}",)", resource, any_of(actions),
                              below(30) == 0 ? "denied" : "success");
-        event += fmt::format(R"("actor":{{"type":"user","id":"u{0:07}","email":"{1}{0}@example.org"}},)", user,
-                             people[user % people.size()]);
+        event += fmt::format(R"("actor":{{"type":"user","id":"u{0:07}","name":"{2}","email":"{1}{0}@example.org"}},)",
+                             user, people[user % people.size()], names[user % names.size()]);
         event += fmt::format(R"("resource":{{"type":"{}","id":{}}},"source":{{"ip":"10.{}.{}.{}")", resource, id,
                              address / 65'536 % 256, address / 256 % 256, address % 256);
         if (below(100) < 85) {
@@ -57,7 +88,7 @@ public:
                                  browsers[user % browsers.size()], resource, id);
             event += fmt::format(R"("trace_id":"{:016x}{:016x}","duration_ms":{})", random_(), random_(), below(300));
         }
-        return event + R"(},"changes":[)" + changes() + "]}";
+        return as_written_by(static_cast<Encoder>(below(3)), event + R"(},"changes":[)" + changes() + "]}");
     }
 
 private:

@@ -55,7 +55,7 @@ def write_year(place, ring, days):
     users = collections.Counter()
     for day in range(days):
         events = events_of(place, day)
-        users.update(re.findall(rb'"user","id":"(u\d+)"', events))
+        users.update(re.findall(rb'"user", ?"id": ?"(u\d+)"', events))
         send(place, ring, events, f"service-{day % 5}")
         rotate(place, ring)
     wait_for_indexes(ring, days)

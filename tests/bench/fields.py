@@ -6,7 +6,6 @@ The events are a shop's. Half of them have Python's spacing and escapes. Both si
 import json
 import os
 import random
-import resource
 import shutil
 
 from tests.bench import events, measure, peers, reading, rings
@@ -31,12 +30,9 @@ def shop_events(file, count):
 
 
 def cpu_and_output(*command):
-    def used():
-        usage = resource.getrusage(resource.RUSAGE_CHILDREN)
-        return usage.ru_utime + usage.ru_stime
-    before = used()
+    before = measure.children_cpu_seconds()
     printed = measure.run(command, reading.TIMEOUT)
-    return used() - before, printed
+    return measure.children_cpu_seconds() - before, printed
 
 
 def against_duckdb(place, duckdb, ring, field, value=None):

@@ -4,6 +4,7 @@ import contextlib
 import glob
 import json
 import os
+import resource
 import shutil
 import subprocess
 import sys
@@ -107,6 +108,11 @@ def cpu_seconds(pids):
         with open(path, encoding="ascii") as file:
             return int(file.read().split()[0]) / 1e9
     return sum(of_thread(path) for pid in pids for path in glob.glob(f"/proc/{pid}/task/*/schedstat"))
+
+
+def children_cpu_seconds():
+    """Of the child processes that have ended."""
+    return sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
 
 
 def proc_field(pid, file_name, name):

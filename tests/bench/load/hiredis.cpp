@@ -1,24 +1,31 @@
-// A threaded Redis client that uses hiredis, with one connection per thread.
+// Redis clients that use hiredis: a threaded writer with one connection per thread, and a reader.
 #include <fmt/format.h>
 #include <unistd.h>
 
 #include <memory>
+#include <span>
 #include <stdexcept>
 
 #include "tests/bench/load/processes.hpp"
 
 #ifdef ANEL_HAS_HIREDIS
 #include <hiredis/hiredis.h>
-#endif
 
 namespace anel::bench {
+namespace {
 
-void run_hiredis([[maybe_unused]] const Load& load) {
-#ifdef ANEL_HAS_HIREDIS
+auto connect_to_redis(const Load& load, std::size_t client) {
+    std::unique_ptr<redisContext, void (*)(redisContext*)> redis{
+        redisConnect(load.host(client).c_str(), load.port(client)), redisFree};
+    if (!redis || redis->err != 0) throw std::runtime_error{"cannot connect to Redis"};
+    return redis;
+}
+
+}  // namespace
+
+void run_hiredis(const Load& load) {
     run_client_threads(load, [&](std::size_t number, Meter& meter) {
-        const std::unique_ptr<redisContext, void (*)(redisContext*)> redis{
-            redisConnect(load.host(number).c_str(), load.port(number)), redisFree};
-        if (!redis || redis->err != 0) throw std::runtime_error{"cannot connect to Redis"};
+        const auto redis = connect_to_redis(load, number);
         const auto producer = fmt::format("{}-{}", ::getpid(), number);
         unsigned sent = 0;
         send_one_by_one(load, number, meter, [&](const std::string& payload) {
@@ -31,9 +38,32 @@ void run_hiredis([[maybe_unused]] const Load& load) {
             if (!is_stored) throw std::runtime_error{"Redis did not store a message"};
         });
     });
-#else
-    throw std::runtime_error{"built without hiredis: install libhiredis-dev and run `cmake --preset release`"};
-#endif
+}
+
+void run_hiredis_reader(const Load& load) {
+    const auto begun = Clock::now();
+    const auto redis = connect_to_redis(load, 0);
+    std::string after = "0";
+    for (std::size_t read = 0; read < load.batch;) {
+        const std::unique_ptr<redisReply, void (*)(void*)> reply{
+            static_cast<redisReply*>(redisCommand(redis.get(), "XRANGE log (%s + COUNT 1000", after.c_str())),
+            freeReplyObject};
+        if (!reply || reply->type != REDIS_REPLY_ARRAY || reply->elements == 0)
+            throw std::runtime_error{"Redis has too few messages"};
+        after = std::span{reply->element, reply->elements}.back()->element[0]->str;
+        read += reply->elements;
+    }
+    report_count(load.batch, std::chrono::duration<double>{Clock::now() - begun}.count());
 }
 
 }  // namespace anel::bench
+#else
+namespace anel::bench {
+
+void run_hiredis(const Load&) {
+    throw std::runtime_error{"built without hiredis: install libhiredis-dev and run `cmake --preset release`"};
+}
+void run_hiredis_reader(const Load& load) { run_hiredis(load); }
+
+}  // namespace anel::bench
+#endif

@@ -8,6 +8,7 @@
 #include <zmq.hpp>
 
 #include "anel/client.hpp"
+#include "anel/reader.hpp"
 #include "common/protocol/client_protocol.hpp"
 #include "tests/bench/load/processes.hpp"
 
@@ -69,11 +70,28 @@ void run_threads(const Load& load) {
     client::Options options;
     options.nodes = load.addresses();
     auto shared = client::Client::open(std::move(options)).value();
-    const auto send = [&](const std::string& payload) {
-        if (!std::holds_alternative<client::Durable>(shared.send(payload, std::chrono::minutes{1})))
-            throw std::runtime_error{"a message did not become durable"};
-    };
-    run_client_threads(load, [&](std::size_t number, Meter& meter) { send_one_by_one(load, number, meter, send); });
+    const auto process = ::getpid();
+    run_client_threads(load, [&](std::size_t number, Meter& meter) {
+        unsigned sent = 0;
+        send_one_by_one(load, number, meter, [&](const std::string& payload) {
+            constexpr std::chrono::minutes timeout{1};
+            const auto outcome = load.idempotent
+                                     ? shared.send(payload, timeout, fmt::format("{}-{}-{}", process, number, ++sent))
+                                     : shared.send(payload, timeout);
+            if (!std::holds_alternative<client::Durable>(outcome))
+                throw std::runtime_error{"a message did not become durable"};
+        });
+    });
+}
+
+void run_reader(const Load& load) {
+    const auto begun = Clock::now();
+    auto reader = client::Reader::open({.feeds = load.addresses()}).value();
+    for (std::size_t read = 0; read < load.batch; ++read) {
+        if (reader.next(std::chrono::minutes{1}).value().value().payload.empty())
+            throw std::runtime_error{"a message is empty"};
+    }
+    report_count(load.batch, std::chrono::duration<double>{Clock::now() - begun}.count());
 }
 
 void run_dealer(const Load& load) {

@@ -17,15 +17,17 @@ struct Load {
     std::size_t first = 0;             ///< added to i for clients of the library
     std::string path;                  ///< of the file, where there is no server
     std::size_t clients = 5;
-    std::size_t size = 100;  ///< bytes of a message
-    std::size_t window = 1;  ///< requests in flight of a client
-    std::size_t batch = 1;   ///< messages of a request
-    double warm_up = 1;      ///< seconds that do not count
+    std::size_t size = 100;           ///< bytes of a message
+    std::vector<std::string> events;  ///< if there are any, they are the messages, round about
+    std::size_t window = 1;           ///< requests in flight of a client
+    std::size_t batch = 1;            ///< messages of a request
+    double warm_up = 1;               ///< seconds that do not count
     double seconds = 3;
-    bool idempotent = false;  ///< Redis: each message has an id, so that a repeat is dropped; from Redis 8.6 on
-    bool processes = false;   ///< each client on a plain socket is a process, as the others always are
-    bool stay = false;        ///< bulk clients do not move to the token holder
-    unsigned rate = 0;        ///< messages a second of one client; 0: as many as it can
+    bool idempotent =
+        false;  ///< each message has a key, so that a repeat is dropped; for threads, and Redis from 8.6 on
+    bool processes = false;  ///< each client on a plain socket is a process, as the others always are
+    bool stay = false;       ///< bulk clients do not move to the token holder
+    unsigned rate = 0;       ///< messages a second of one client; 0: as many as it can
     bool poisson = false;  ///< with a rate: the pauses are random, as in an application, and every latency is reported
 
     [[nodiscard]] const std::string& host(std::size_t client) const { return hosts[client % hosts.size()]; }
@@ -87,6 +89,9 @@ void run_library(const Load& load);
 void run_first_acks(const Load& load);
 /// The clients are threads that share one client of the library.
 void run_threads(const Load& load);
+/// Both read `batch` stored messages, from a feed or with XRANGE.
+void run_reader(const Load& load);
+void run_hiredis_reader(const Load& load);
 void run_gateway(const Load& load);
 void run_dealer(const Load& load);
 /// Prints the messages of the stream as they come, until it is killed.

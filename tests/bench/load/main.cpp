@@ -1,5 +1,6 @@
 // The load generator: it puts one kind of load on one system, and prints the result as a line of JSON.
 #include <boost/program_options.hpp>
+#include <fstream>
 #include <iostream>
 #include <map>
 
@@ -34,6 +35,8 @@ int main(int argc, char** argv) {
                                                              {"redis-reader", run_redis_reader},
                                                              {"reader-latency", run_reader_latency},
                                                              {"threads", run_threads},
+                                                             {"reader", run_reader},
+                                                             {"hiredis-reader", run_hiredis_reader},
                                                              {"gateway", run_gateway},
                                                              {"floor", run_floor},
                                                              {"floor-server", run_floor_server}};
@@ -48,11 +51,16 @@ int main(int argc, char** argv) {
     add("path", po::value(&load.path), "The file, for flock and sqlite");
     add("clients", po::value(&load.clients), "How many clients");
     add("size", po::value(&load.size), "Bytes of a message");
+    const auto read_events = [&](const std::string& path) {
+        std::ifstream file{path};
+        for (std::string line; std::getline(file, line);) load.events.push_back(line);
+    };
+    add("events", po::value<std::string>()->notifier(read_events), "A file whose lines are the messages");
     add("window", po::value(&load.window), "Requests in flight of a client");
     add("batch", po::value(&load.batch), "Messages of a request");
     add("warm-up", po::value(&load.warm_up), "Seconds that do not count");
     add("seconds", po::value(&load.seconds), "Seconds that count");
-    add("idempotent", po::value(&load.idempotent), "Whether Redis drops repeats");
+    add("idempotent", po::value(&load.idempotent), "Whether each message has a key, for Redis and threads");
     add("processes", po::value(&load.processes), "Whether each client on a plain socket is a process");
     add("rate", po::value(&load.rate), "Messages a second of one client, for library and redis");
     add("poisson", po::value(&load.poisson), "Whether the pauses of --rate are random; for one client");

@@ -27,6 +27,8 @@ nlohmann::json count_of(std::uint64_t messages, double seconds) {
 }  // namespace
 
 std::string Load::payload() const {
+    thread_local std::size_t taken = 0;
+    if (!events.empty()) return events[taken++ % events.size()];
     auto text = rate == 0 ? "" : std::to_string(Clock::now().time_since_epoch().count());
     text.resize(size, 'x');
     return text;
