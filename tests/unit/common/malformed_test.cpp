@@ -186,8 +186,8 @@ BOOST_AUTO_TEST_CASE(truncated_overlong_and_malformed_replies_are_rejected) {
             other[0] = static_cast<std::byte>(0x90U | elements);
             taken += decode_reply(other).has_value();
         }
-        BOOST_TEST(taken == 1U,
-                   "a reply of kind " << reply.index() << " was taken with " << taken << " sizes of its array");
+        BOOST_CHECK_MESSAGE(
+            taken == 1U, "a reply of kind " << reply.index() << " was taken with " << taken << " sizes of its array");
     }
     BOOST_TEST(!decode_reply(as_bytes("OK 5")));
 }
