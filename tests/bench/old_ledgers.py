@@ -1,6 +1,6 @@
-"""What routine work costs in a ledger with 10,000 archives, compared with one that has 1,000.
+"""What routine work costs in a ledger with 2,000 archives, compared with one that has 100.
 
-All figures are processor time. A flat cost gives a ratio of 1, and one that is linear in the number of files gives 10.
+All figures are processor time. A flat cost gives a ratio of 1, and one that is linear in the number of files gives 20.
 """
 
 import contextlib
