@@ -15,7 +15,7 @@ add_custom_command(
   OUTPUT ${page_source}
   COMMAND ${CMAKE_COMMAND} -D FOLDER=${page_folder} -D OUT=${page_source} -P ${CMAKE_CURRENT_SOURCE_DIR}/embed_page.cmake
   DEPENDS embed_page.cmake page/index.html page/page.js page/diagram.js page/page.css page/search.html page/search.js
-          page/token.js
+          page/token.js page/failover.js
   VERBATIM)
 add_library(ring_page STATIC ${page_source})
 target_link_libraries(ring_page PRIVATE anel_flags)

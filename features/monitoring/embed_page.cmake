@@ -1,7 +1,7 @@
 # Writes the status page's files into a C++ source. Usage: cmake -D FOLDER=... -D OUT=... -P embed_page.cmake
 set(source "// Generated from features/monitoring/page/ by the build.\n#include \"features/monitoring/page.hpp\"\n\nnamespace anel::page {\n")
 foreach(pair "html;index.html" "script;page.js" "diagram_script;diagram.js" "style;page.css"
-             "token_script;token.js" "search_html;search.html" "search_script;search.js")
+             "token_script;token.js" "failover_script;failover.js" "search_html;search.html" "search_script;search.js")
   list(GET pair 0 name)
   list(GET pair 1 file)
   file(READ "${FOLDER}/${file}" text)

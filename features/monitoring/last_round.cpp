@@ -12,6 +12,7 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 constexpr std::size_t messages_shown = 10;
+constexpr std::size_t round_lines_shown = 100;
 
 Json message_json(const ParsedMessage& message) {
     Json json{{"sequence", message.sequence.value},
@@ -41,7 +42,7 @@ Json round_json(const RoundText& round) {
 
 }  // namespace
 
-Json read_last_round(const std::string& folder, Sequence newest) {
+Json read_last_round(const std::string& folder, Sequence newest, RoundLines lines) {
     // Include rounds that are not durable yet, because waiting for a sync would delay health checks. Create a new
     // reader for each call, because a cached reader would keep deleted files open while nobody is viewing the page.
     FolderReader reader{folder, ReadLevel::decided};
@@ -50,7 +51,14 @@ Json read_last_round(const std::string& folder, Sequence newest) {
     if (!entry) return nullptr;
     const auto batch = reader.read({.sequence = {entry->first.value - 1}}, 1);
     if (!batch || batch->rounds.empty()) return nullptr;
-    return round_json(batch->rounds.front());
+    const auto& round = batch->rounds.front();
+    auto json = round_json(round);
+    json["file"] = reader.output().name_of(reader.manifest().with_sequence(round.first));
+    if (lines == RoundLines::included) {
+        json["lines"] = lines_for_page(round.text, round_lines_shown);
+        json["line_count"] = std::ranges::count(round.text, '\n');
+    }
+    return json;
 }
 
 }  // namespace anel

@@ -69,6 +69,7 @@ Json events_of(const TokenHistory& history, NodeId self) {
         json["node"] = self.value;
         json["round"] = event.round.value;
         json["messages"] = event.messages;
+        if (event.messages > 0) json["first"] = event.first.value;
     }
     return list;
 }

@@ -112,6 +112,12 @@ void Observer::log_if_slow(std::string_view what, Duration took, Instant now) {
     if (took >= stall && slow_log_.may_log(now)) log_warning("slow storage: {} took {:.1f} s", what, seconds_in(took));
 }
 
+bool Observer::was_away(Epoch next) const {
+    // An epoch also goes unused if its coordinator fails at once, so a skipped number is no proof.
+    if (views_.empty() || next <= views_.back().epoch.next()) return false;
+    return resumed_at_ || (heard_of_ > views_.back().epoch && heard_of_ < next);
+}
+
 std::string Observer::why_changed_to(const std::vector<NodeId>& members) const {
     if (views_.empty()) return fmt::format("node {} started", self_.value);
     const auto& before = views_.back().members;
@@ -184,6 +190,8 @@ void Observer::observe(const Input& input, Moment now) {
                    [&](const ControlArrived& arrived) {
                        if (const auto* suspect = std::get_if<Suspect>(&arrived.message)) {
                            suspected(arrived.from, *suspect);
+                       } else if (const auto* works = std::get_if<RingWorks>(&arrived.message)) {
+                           if (!views_.empty() && heard_of_ <= views_.back().epoch) heard_of_ = works->epoch;
                        }
                    },
                    [&](const LinkArrived& arrived) {
@@ -223,7 +231,8 @@ void Observer::observe(const Input& input, Moment now) {
                        histograms_.round_messages.observe(deciding_.messages);
                        counters_.output_bytes += deciding_.bytes;
                        extend_written_range();
-                       history_.add(TokenEvent::Kind::write, writing_token_, writing_round_, deciding_.messages);
+                       history_.add(TokenEvent::Kind::write, writing_token_, writing_round_, deciding_.messages,
+                                    deciding_.first);
                    },
                    [](const auto&) {},
                },
@@ -352,9 +361,11 @@ void Observer::after(const NodeStatus& status, Moment now) {
         if (!is_planned(*status.view)) ++counters_.unplanned_views;
         std::vector<NodeId> members;
         for (const auto& member : status.view->members) members.push_back(member.id);
-        const auto why = why_changed_to(members);
+        // A node that was away does not know when or why the others left.
+        const bool rejoins = was_away(status.view->epoch);
+        const auto why = rejoins ? fmt::format("node {} joined", self_.value) : why_changed_to(members);
         views_.push_back({status.view->epoch, status.view->coordinator, members, why, now.wall_us,
-                          departures_before(*status.view, now.steady)});
+                          rejoins ? std::map<NodeId, Departure>{} : departures_before(*status.view, now.steady)});
         if (views_.size() > views_kept) views_.pop_front();
         log_info("epoch {}: nodes {}, coordinator {}; why: {}", status.view->epoch.value,
                  names_of(status.view->members), status.view->coordinator.value, why);

@@ -113,6 +113,8 @@ private:
     void extend_written_range();
     [[nodiscard]] std::string why_ended(Instant now) const;
     void log_if_slow(std::string_view what, Duration took, Instant now);
+    /// Whether the ring has worked without this node between its last view and the epoch `next`.
+    [[nodiscard]] bool was_away(Epoch next) const;
     /// Describes which nodes left or joined since the last view, and why. If the members are unchanged, describes what
     /// ended that view.
     [[nodiscard]] std::string why_changed_to(const std::vector<NodeId>& members) const;
@@ -145,6 +147,7 @@ private:
     std::function<bool(const Member&)> is_registered_;
     std::vector<Member> members_;  ///< the members of the last view
     std::deque<LostMember> lost_;
+    Epoch heard_of_;  ///< the first epoch after the last view in which, by another node's word, a ring was working
     std::optional<Instant> awake_at_;
     std::optional<Instant> resumed_at_;  ///< when this process last resumed from a pause; reset for each view
     RingCounters counters_;

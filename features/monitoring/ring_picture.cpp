@@ -4,6 +4,7 @@
 #include <numeric>
 #include <span>
 #include <tuple>
+#include <utility>
 
 #include "features/monitoring/report_text.hpp"
 #include "ring/core/version.hpp"
@@ -71,17 +72,17 @@ void RingPicture::draw_node(NodeId id, const Json& document, Sample& sample, Jso
 }
 
 void RingPicture::keep_views(NodeId of, const Json& views) {
-    for (const auto& view : views) {
+    for (std::uint64_t previous = 0; const auto& view : views) {
         const auto epoch = view.at("epoch").get<std::uint64_t>();
-        // Prefer the coordinator's reason for a view change. A joining node only knows that it has just started.
-        if (view.at("coordinator") == of.value || !views_.contains(epoch)) views_[epoch] = view;
+        const Witness witness{std::exchange(previous, epoch), view.at("coordinator") == of.value, of};
+        if (auto& kept = views_[epoch]; witness >= kept.witness) kept = {view, witness};
     }
     while (views_.size() > views_shown) views_.erase(views_.begin());
 }
 
 void RingPicture::add_missing(Json& nodes) const {
     for (auto view = views_.rbegin(); view != views_.rend(); ++view) {
-        for (const auto& id : view->second.value("members", Json::array())) {
+        for (const auto& id : view->second.view.value("members", Json::array())) {
             const auto at =
                 std::find_if(nodes.begin(), nodes.end(), [&](const Json& node) { return node.at("id") >= id; });
             const bool is_shown = at != nodes.end() && at->at("id") == id;
@@ -183,7 +184,7 @@ std::string RingPicture::draw(const std::map<NodeId, std::string>& documents, co
     }
     recent_.push_back(std::move(sample));
     auto views = Json::array();
-    for (const auto& [epoch, view] : views_) views.push_back(view);
+    for (const auto& [epoch, kept] : views_) views.push_back(kept.view);
     picture["views"] = views;
     picture["output"] = {{"bytes", tail.bytes}, {"lines", tail.lines}};
     picture["last_round"] = last_round(own_last);

@@ -41,6 +41,18 @@ private:
         std::uint64_t epoch = 0;
         std::uint64_t hop = 0;
     };
+    /// A node that reports a view. The greatest one is believed: a node that was away or has just started does not know
+    /// what led to the view, and among the others, the coordinator knows most.
+    struct Witness {
+        std::uint64_t previous_epoch = 0;
+        bool is_coordinator = false;
+        NodeId node;
+        friend auto operator<=>(const Witness&, const Witness&) = default;
+    };
+    struct KeptView {
+        Json view;
+        Witness witness;
+    };
     void draw_node(NodeId id, const Json& document, Sample& sample, Json& picture);
     void keep_views(NodeId of, const Json& views);
     /// If the ring has fewer nodes than expected, adds the nodes that left most recently to `nodes`, and marks them as
@@ -61,8 +73,8 @@ private:
     ReadRound read_round_;
     /// The range of sequence numbers that each node wrote most recently. Entries are kept after a node exits.
     std::map<NodeId, std::pair<std::uint64_t, std::uint64_t>> written_;
-    std::deque<Sample> recent_;            ///< oldest first
-    std::map<std::uint64_t, Json> views_;  ///< by epoch
+    std::deque<Sample> recent_;                ///< oldest first
+    std::map<std::uint64_t, KeptView> views_;  ///< by epoch
 };
 
 }  // namespace anel

@@ -31,6 +31,7 @@ bool set_parameter(PageQuery& query, std::string_view name, const std::string& v
     if (name == "text") query.filter.texts = {value};
     else if (name == "exclude") query.filter.excluded_texts = distinct_words(value);
     else if (name == "sender") query.filter.clients = {value};
+    else if (name == "exact_sender") query.is_exact_sender = true;
     else if (name == "phrase") query.is_phrase = true;
     else if (name == "whole_words") query.filter.whole_words = true;
     else if (name == "ignore_case") query.filter.ignores_case = true;
@@ -71,7 +72,7 @@ public:
         const auto bounds = ANEL_TRY(folder_.reader().find(query_.period));
         const Sequence first = std::max(bounds.first, bounds.oldest);
         if (query_.period != Search{} && bounds.first < bounds.oldest && bounds.first <= bounds.last)
-            warnings_.push_back(fmt::format("the log starts at sequence {}; older messages were removed", first.value));
+            warnings_["start"] = fmt::format("the log starts at sequence {}; older messages were removed", first.value);
         const bool is_forward = query_.after != Sequence{};
         const Sequence next =
             ANEL_TRY(is_forward ? search_forward(first, bounds.last) : search_backward(first, bounds.last));
@@ -153,7 +154,8 @@ private:
         auto found = folder_.search(cursor, last, filter_, scan);
         if (found && found->end < last) return read_failure(ReadFault::unreadable, "the ledger has changed");
         if (found || found.error().resume <= cursor.sequence.next()) return found;
-        warnings_.push_back(found.error().text);
+        // Each window meets a long gap anew. Its end stays the same, and the last window knows where it begins.
+        warnings_[fmt::format("gap before {}", found.error().resume.value)] = found.error().text;
         return MatchList{{.sequence = {found.error().resume.value - 1}}, last};
     }
 
@@ -165,7 +167,7 @@ private:
         while (const auto* one = parser.next())
             messages.push_back({part.round, part.wall_us, part.hash, one->sequence, 1, one->text});
         if (parser.is_whole()) return messages;
-        warnings_.push_back(not_messages(part).text);
+        warnings_[fmt::format("round {}", part.round.value)] = not_messages(part).text;
         return {};
     }
 
@@ -185,7 +187,7 @@ private:
     Sequence before_;  ///< this message and all later ones have been searched
     nlohmann::ordered_json messages_ = nlohmann::ordered_json::array();
     std::size_t bytes_ = 0;  ///< the size of their lines
-    std::vector<std::string> warnings_;
+    nlohmann::ordered_json warnings_ = nlohmann::ordered_json::object();
 };
 
 }  // namespace
@@ -196,15 +198,17 @@ Result<PageQuery> parse_page_query(std::string_view query) {
         if (value && name == "where") {
             ANEL_TRY(add_condition(parsed.filter.conditions, *value));
         } else if (!value || !set_parameter(parsed, name, *value)) {
-            return failure(
-                ErrorCode::malformed,
-                "the query has an invalid parameter; use text, exclude, sender, where, phrase, whole_words and "
-                "ignore_case, or a positive number for since, until, before, after and limit");
+            return failure(ErrorCode::malformed,
+                           "the query has an invalid parameter; use text, exclude, sender, exact_sender, where, "
+                           "phrase, whole_words and "
+                           "ignore_case, or a positive number for since, until, before, after and limit");
         }
     }
     if (parsed.period.is_late(parsed.period.since))
         return failure(ErrorCode::malformed, "the period ends before it starts");
     ANEL_TRY(check_filter_limits(parsed.filter));
+    if (const auto& senders = parsed.filter.clients; parsed.is_exact_sender && !senders.empty())
+        parsed.filter.excluded_clients = {senders.front() + (senders.front().ends_with('/') ? "?*" : "/*")};
     // Split the text after the check, because a pasted line can have many words. The first missing one ends a comparison.
     if (auto& texts = parsed.filter.texts; !texts.empty() && !parsed.is_phrase) texts = distinct_words(texts.front());
     parsed.filter.unicode_words = knows_unicode();

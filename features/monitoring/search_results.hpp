@@ -10,7 +10,8 @@ namespace anel {
 
 struct PageQuery {
     FilterOptions filter;
-    bool is_phrase = false;  ///< the text is one pattern, not one for each word
+    bool is_phrase = false;        ///< the text is one pattern, not one for each word
+    bool is_exact_sender = false;  ///< the ids below the sender's, such as orders/eu for orders, do not match
     Search period;
     Sequence before{UINT64_MAX};  ///< only earlier messages, newest first
     Sequence after;               ///< if not 0: only later messages instead, oldest first
@@ -26,7 +27,7 @@ struct PageQuery {
 ///   its payload;
 /// - `first`, `last`: the range of sequence numbers that the whole search covers;
 /// - `before` or `after`: the value for the next step. The search is complete once it reaches `first` or `last`;
-/// - `warnings`: the reasons why matches may be missing.
+/// - `warnings`: the reasons why matches may be missing, by subject. Each replaces an earlier step's on that subject.
 [[nodiscard]] ReadResult<nlohmann::ordered_json> search_step(FolderSearch& folder, const PageQuery& query);
 
 }  // namespace anel

@@ -44,7 +44,7 @@ HttpResponse SearchView::run_step(FolderSearch& folder, const PageQuery& query) 
     auto found = search_step(folder, query);
     if (!found) return plain_answer(found.error().fault == ReadFault::malformed ? 400 : 500, found.error().text);
     if (const auto why = options_.why_stale(); !why.empty())
-        (*found)["warnings"].push_back(fmt::format("this node may lack the newest messages, because {}", why));
+        (*found)["warnings"]["stale"] = fmt::format("this node may lack the newest messages, because {}", why);
     return {200, "application/json", as_text(*found)};
 }
 

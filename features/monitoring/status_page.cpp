@@ -4,6 +4,7 @@
 
 #include "common/base/try.hpp"
 #include "common/os/clock.hpp"
+#include "common/text/lines.hpp"
 #include "features/keys/key_files.hpp"
 #include "features/monitoring/last_round.hpp"
 #include "features/monitoring/page.hpp"
@@ -23,13 +24,20 @@ constexpr std::size_t lines_shown = 15;
 /// As it appears in page/index.html.
 constexpr std::string_view search_link = R"(<a href="search">Search</a>)";
 
+/// Followed by the sequence of a message.
+constexpr std::string_view round_path = "/round/";
+
+void hide_text(nlohmann::ordered_json& round) {
+    if (round.is_null()) return;
+    round.erase("lines");
+    for (auto& message : round["messages"]) message.erase("text");
+}
+
 std::string picture_with(MessageText text, const std::string& picture) {
     if (text == MessageText::shown) return picture;
     auto json = nlohmann::ordered_json::parse(picture);
     json["output"].erase("lines");
-    if (auto& round = json["last_round"]; !round.is_null()) {
-        for (auto& message : round["messages"]) message.erase("text");
-    }
+    hide_text(json["last_round"]);
     return as_text(json);
 }
 
@@ -41,8 +49,9 @@ StatusPage::StatusPage(const ProcessInfo& process, Mailbox<ReportRequest>& reque
       requests_{requests},
       context_{context},
       key_{std::move(key)},
-      ring_{process.settings.node.self, process.settings.nodes_expected,
-            [&process](Sequence newest) { return read_last_round(process.settings.data, newest); }} {}
+      ring_{process.settings.node.self, process.settings.nodes_expected, [&process](Sequence newest) {
+                return read_last_round(process.settings.data, newest, RoundLines::omitted);
+            }} {}
 
 Result<void> StatusPage::start(RefusalLog& refusals, SearchViewOptions search) {
     const auto& settings = process_.settings;
@@ -82,6 +91,7 @@ std::optional<HttpResponse> StatusPage::static_file(std::string_view path) const
     }
     if (path == "/page.js") return file("javascript", page::script);
     if (path == "/token.js") return file("javascript", page::token_script);
+    if (path == "/failover.js") return file("javascript", page::failover_script);
     if (path == "/diagram.js") return file("javascript", page::diagram_script);
     if (path == "/page.css") return file("css", page::style);
     if (path.starts_with(search_path) && !has_search)
@@ -93,6 +103,12 @@ std::optional<HttpResponse> StatusPage::static_file(std::string_view path) const
 
 HttpResponse StatusPage::answer(std::string_view path, MessageText text) {
     if (auto file = static_file(path)) return std::move(*file);
+    if (const auto sequence =
+            path.starts_with(round_path) ? parse_number(path.substr(round_path.size())) : std::nullopt) {
+        auto round = read_last_round(process_.settings.data, {*sequence}, RoundLines::included);
+        if (text == MessageText::hidden) hide_text(round);
+        return {200, "application/json", as_text(round) + "\n"};
+    }
 
     // All other paths query the main loop, so health checks fail if the loop is stuck.
     const auto report = ask_loop();

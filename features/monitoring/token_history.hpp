@@ -19,17 +19,20 @@ struct TokenEvent {
     TokenSeen token;
     Round round;
     std::uint64_t messages = 0;  ///< how many messages the node wrote
+    Sequence first;              ///< the first of them
 };
 
 /// A circular buffer. Its slots keep their memory, so recording an event rarely allocates.
 class TokenHistory {
 public:
-    void add(TokenEvent::Kind kind, const TokenSeen& token, Round round = {}, std::uint64_t messages = 0) {
+    void add(TokenEvent::Kind kind, const TokenSeen& token, Round round = {}, std::uint64_t messages = 0,
+             Sequence first = {}) {
         auto& event = events_[added_++ % events_.size()];
         event.kind = kind;
         event.token = token;
         event.round = round;
         event.messages = messages;
+        event.first = first;
     }
     [[nodiscard]] std::size_t size() const { return std::min(added_, events_.size()); }
     /// @param age  0 for the newest event; must be less than size()

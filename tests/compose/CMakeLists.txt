@@ -5,6 +5,7 @@ anel_test(demo TIER full LOCK docker PACKAGES containers)
 foreach(name own_project share secure student three_machines)
   anel_test(${name} TIER full LOCK docker PACKAGES containers)
 endforeach()
+anel_test(page TIER full LOCK docker PACKAGES containers page)
 anel_test(audit TIER release LOCK docker PACKAGES containers)
 anel_test(sidecars TIER release LOCK docker PACKAGES containers)
 anel_test(campaign TIER release LOCK docker PACKAGES containers

@@ -150,6 +150,17 @@ function folded(rows) {
 }
 /// The node that had the token at this row, or null. For a fold, it is the node of the last hop.
 const holderAt = (row) => (["hop", "write", "epoch", "fold"].includes(row?.kind) ? row.node : null);
+/// The write that ends the vote of this row, or else the last write up to this row. Undefined if the page has not seen it.
+function writeOf(row) {
+  const writes = diagram.rows.filter((one) => one.kind === "write");
+  if (row.kind === "write") return row;
+  if (row.kind === "hop" && hasMessages(row)) {
+    // After a gap, the next write may belong to a later vote.
+    const next = diagram.rows.slice(diagram.rows.findIndex((one) => one.key === row.key)).find((one) => one.kind !== "hop");
+    return next?.kind === "write" ? next : undefined;
+  }
+  return row.round > 0 ? writes.findLast((one) => one.round === row.round) : writes.findLast((one) => inOrder(one, row) < 0);
+}
 /// The members at this row, or undefined if the page does not know them.
 function membersAt(row) {
   if (row.kind !== "fenced") return diagram.views.get(row.epoch)?.members;

@@ -259,9 +259,10 @@ function drawTrail(ring, before) {
   }
 }
 
-// ---- the last round -------------------------------------------------------------------------------------------
+// ---- one round ------------------------------------------------------------------------------------------------
 
-function drawLastRound(ring, round) {
+function drawRound(ring, title, round) {
+  put(at("last_name"), title);
   const key = JSON.stringify(round);
   if (at("last").dataset.key === key) return; // redrawing would clear a selection
   at("last").dataset.key = key;
@@ -414,23 +415,30 @@ function drawReaders(picture) {
   at("named").hidden = rows.size === 0;
   at("readers").tBodies[0].replaceChildren(...rows.values());
 }
-function drawOutput(output) {
-  put(at("output_bytes"), size(output.bytes));
+/// @param lines  lines of the file, or undefined if the text of messages is hidden
+/// @param note  a sentence to show below them, if any
+function drawOutput(file, subtitle, lines, note) {
+  put(at("output_name"), file);
+  put(at("output_bytes"), subtitle);
   const box = at("output");
-  box.hidden = !output.lines;
+  box.hidden = !lines;
   at("output_hidden").hidden = !box.hidden;
   if (box.hidden) return;
-  const text = output.lines.join("\n");
+  const text = [...lines, note].join("\n");
   if (box.dataset.text === text) return;
   box.dataset.text = text;
   const atEnd = box.scrollTop + box.clientHeight >= box.scrollHeight - 20;
   box.replaceChildren();
-  for (const line of output.lines) {
+  for (const line of lines) {
     const separator = /^#+$/.test(line);
     make(box, "span", separator ? { class: "separator" } : {}, line);
   }
-  if (output.lines.length === 0) make(box, "span", { class: "separator" }, "No messages yet.");
+  if (note) make(box, "span", { class: "quiet" }, note);
   if (atEnd) box.scrollTop = box.scrollHeight;
+}
+function whyOutputIsEmpty({ last_round, nodes }) {
+  if (last_round && last_round.file !== "output.txt") return `Earlier messages are in rotated files, up to ${last_round.file}.`;
+  return nodes.some((node) => node.status?.sequence > 0) ? "This file has no messages." : "No messages yet.";
 }
 function drawWarnings(lines) {
   const box = at("warnings");
@@ -449,13 +457,14 @@ function draw(picture) {
   put(at("mode"), modeText(ring, picture));
   drawRing(ring, picture.nodes, totalsText(picture));
   drawTrail(ring, before);
-  drawLastRound(ring, picture.last_round);
+  drawRound(ring, "Last complete round", picture.last_round);
   drawCharts();
   drawNodes(ring, picture);
   drawReaders(picture);
   const own = picture.nodes.find((node) => node.id === picture.served_by && node.answers);
   put(at("settings"), own?.status.settings.summary ?? "");
-  drawOutput(picture.output);
+  const { bytes, lines } = picture.output;
+  drawOutput("output.txt", size(bytes), lines, lines?.length === 0 ? whyOutputIsEmpty(picture) : "");
 }
 
 // ---- stepping -------------------------------------------------------------------------------------------------
@@ -473,6 +482,25 @@ function stepTo(row) {
   pauseAt(row);
   const ring = ringAt(row, shown.ring);
   drawRing(ring, ring.all.map((id) => ({ id })), row.hop > 0 ? `paused at hop ${number(row.hop)}` : "paused");
+  drawRoundOf(row, ring);
+}
+/// Shows the round that belongs to a row of the diagram, and its lines in the output.
+async function drawRoundOf(row, ring) {
+  const write = writeOf(row);
+  const round = write?.first ? await fetchRound(write) : null;
+  if (diagram.selected !== row) return;
+  drawRound(ring, "Round of this step", round && { ...round, writer: write.node });
+  const omitted = round?.lines ? round.line_count - round.lines.length : 0;
+  const note = round ? (omitted > 0 ? `and ${count(omitted, "more line")}` : "")
+             : !write ? "This page has no record of a round that belongs to this step."
+             : write.first ? "This node cannot read that round." : "That round has no messages.";
+  drawOutput(round?.file ?? "output.txt", write ? `lines of round ${number(write.round)}` : "", round ? round.lines : [], note);
+}
+/// Returns null if this node does not have the round, as a replica may not.
+async function fetchRound(write) {
+  const round = await fetchWithToken(`round/${write.first}`, AbortSignal.timeout(ANSWER_MS_MAX))
+    .then((answer) => answer.json()).catch(() => null);
+  return round?.round === write.round ? round : null;
 }
 function listenForSteps() {
   at("pause").addEventListener("click", () => (paused ? pauseAt(null) : stepTo(rowBeside(-1))));
@@ -505,20 +533,6 @@ function showHealth([kind, word], problem = "") {
   at("notice").hidden = !problem;
   document.body.classList.toggle("stale", Boolean(problem));
 }
-/// Fails over to another local node's page. The port is derived from the difference between the nodes' HTTP ports. In
-/// containers, all nodes use the same internal port, so the difference between their ids is used instead.
-async function goToAnotherNode() {
-  const all = latest ? latest.nodes.filter((node) => node.answers && node.status.http_port) : [];
-  const own = all.find((node) => node.id === latest.served_by);
-  if (!own || location.pathname !== "/" || !["127.0.0.1", "localhost"].includes(location.hostname)) return;
-  const others = all.filter((node) => node !== own).sort((a, b) => Math.abs(a.id - own.id) - Math.abs(b.id - own.id));
-  for (const node of others) {
-    const port = Number(location.port) + (node.status.http_port - own.status.http_port || node.id - own.id);
-    const page = `http://${location.hostname}:${port}/`;
-    const probe = fetch(page + "healthz", { mode: "no-cors", signal: AbortSignal.timeout(POLL_MS) });
-    if (await probe.then(() => true, () => false)) return location.replace(await linkWithToken(page, AbortSignal.timeout(ANSWER_MS_MAX)));
-  }
-}
 /// Fetches a snapshot of the ring. On failure, shows the error and returns null.
 async function fetchPicture() {
   try {
@@ -527,7 +541,7 @@ async function fetchPicture() {
     showHealth(["bad", "unavailable"], `HTTP ${answer.status}: ${(await answer.text()).trim().replace(/\.$/, "")}.`);
   } catch (error) {
     showHealth(["bad", "unreachable"], `Cannot reach ${latest ? "node " + latest.served_by : "the node"}; still trying.`);
-    await goToAnotherNode();
+    await goToAnotherNode(latest);
   }
   return null;
 }

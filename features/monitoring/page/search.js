@@ -12,13 +12,15 @@ const INDENT_LEVELS_MAX = 20;
 const SYMBOLS_MAX = 2000; // an element for each one would make a large binary message slow
 const MINUTE_MS = 60000;
 const RETRY_MS = 1000;
+const STEP_MS_MAX = 10000; // a step takes 200 ms, but may have to wait for those of other searches
 // Control characters, and those that reverse the direction of text, could make a message look like something else.
-const INVISIBLE = /([\0-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ufdd0-\ufdd2\ufffd]+)/g;
+const INVISIBLE = /([\0-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ufdd0-\ufdd5\ufffd]+)/g;
 // Unicode reserves these for a program's own use. They stand for symbols that are not part of the message.
-const [ELLIPSIS, LINE_BREAK, CONTINUED] = "\ufdd0\ufdd1\ufdd2";
-const SYMBOLS = { [ELLIPSIS]: "…", [LINE_BREAK]: "\\n", [CONTINUED]: "│ ", "\r": "\\r", "\ufffd": "\ufffd" };
+const [ELLIPSIS, LINE_BREAK, CONTINUED, QUOTE, BACKSLASH, TAB] = "\ufdd0\ufdd1\ufdd2\ufdd3\ufdd4\ufdd5";
+const SYMBOLS = { [ELLIPSIS]: "…", [LINE_BREAK]: "\\n", [CONTINUED]: "│ ", [QUOTE]: '\\"', [BACKSLASH]: "\\\\", [TAB]: "\\t",
+                  "\r": "\\r", "\ufffd": "\ufffd" };
 const TEXTS = ["text", "exclude", "sender", "where"];
-const OPTIONS = ["phrase", "whole_words", "ignore_case"];
+const OPTIONS = ["phrase", "whole_words", "ignore_case", "exact_sender"];
 const DEFAULT_TIMES = { since: "00:00", until: "23:59" };
 
 const at = (id) => document.getElementById(id);
@@ -27,6 +29,7 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 let current = null; // the search whose results are shown
 let newer = null; // the search for the messages after a linked one
 let running = null; // the AbortController of the search or download in progress
+let ring = null; // a snapshot of the ring, which names the nodes to fail over to
 
 // ---- the query in the URL ---------------------------------------------------------------------------------------
 
@@ -96,14 +99,14 @@ function readLink() {
 const conditionsIn = (where = "") =>
   (where.match(/[^\s=]+="[^"]*"(?=\s|$)|\S.*?(?=\s+[^\s=]+=|$)/g) ?? []).map((one) => one.replace(/^([^=]+=)"([^"]*)"$/, "$1$2"));
 /// Says what a search looks for, such as ` with “a” and “b”, matching case`.
-function describe({ text, exclude, sender, where, since, until, phrase, whole_words, ignore_case }) {
+function describe({ text, exclude, sender, where, since, until, phrase, whole_words, ignore_case, exact_sender }) {
   const time = (us) => localMinute(new Date(Number(BigInt(us) / 1000n))).replace("T", " ");
   return [
     text && (phrase ? ` with the phrase “${text}”` : ` with “${text.replaceAll(" ", "” and “")}”`),
     exclude && ` without “${exclude.replaceAll(" ", "” or “")}”`,
     (text || exclude) && ` ${whole_words ? "as whole words, " : ""}${ignore_case ? "ignoring" : "matching"} case`,
     where && ` where ${conditionsIn(where).map((one) => `“${one.replace("=", "” is “")}”`).join(", ")}`,
-    sender && ` sent by “${sender}”`,
+    sender && ` sent by ${exact_sender ? "exactly " : ""}“${sender}”`,
     since && ` from ${time(since)}`,
     until && ` up to ${time(until)}`,
   ].filter(Boolean).join();
@@ -111,15 +114,22 @@ function describe({ text, exclude, sender, where, since, until, phrase, whole_wo
 
 // ---- asking the node --------------------------------------------------------------------------------------------
 
+class Unreachable extends Error {}
+
 async function fetchStep({ where, ...parameters }, signal) {
   const query = new URLSearchParams(parameters);
   for (const condition of conditionsIn(where)) query.append("where", condition);
   for (;;) {
-    const answer = await fetchWithToken("search/results?" + query, signal).catch(() => {
-      throw new Error("cannot reach the node");
-    });
-    if (answer.ok) return answer.json();
-    if (answer.status !== 503 || !answer.headers.has("Retry-After")) throw new Error((await answer.text()).trim());
+    const timeout = AbortSignal.timeout(STEP_MS_MAX);
+    let answer, body;
+    try {
+      answer = await fetchWithToken("search/results?" + query, AbortSignal.any([signal, timeout]));
+      body = await answer.text();
+    } catch {
+      throw new Unreachable(timeout.aborted ? `the node did not respond within ${STEP_MS_MAX / 1000} s` : "cannot reach the node");
+    }
+    if (answer.ok) return JSON.parse(body);
+    if (answer.status !== 503 || !answer.headers.has("Retry-After")) throw new Error(body.trim());
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
   }
 }
@@ -128,7 +138,7 @@ class Search {
   found = 0;
   isComplete = false;
   fraction = 0; // of the messages that have been searched
-  warnings = new Set();
+  warnings = new Map(); // by subject
 
   constructor(query) {
     this.parameters = { ...query };
@@ -145,7 +155,7 @@ class Search {
       const left = direction === "after" ? step.last - step.after : step.before - step.first;
       this.isComplete = left <= 0;
       this.fraction = this.isComplete ? 1 : Math.max(1 - left / (this.last + 1 - step.first), 0);
-      for (const warning of step.warnings) this.warnings.add(warning);
+      for (const [subject, warning] of Object.entries(step.warnings)) this.warnings.set(subject, warning);
       take(step.messages);
     }
   }
@@ -173,6 +183,14 @@ function piecesOf({ payload, marks }, begin = 0, end = payload.length) {
   const edges = [begin, ...marks.flat().map((edge) => Math.min(Math.max(edge, begin), end)), end];
   return edges.slice(1).map((edge, index) => decoder.decode(payload.subarray(edges[index], edge)));
 }
+/// Decodes the escapes of letters outside ASCII. A search takes a word either as stored or wholly decoded, so the escapes
+/// that must stay visible beside those letters become symbols.
+function withLetters(pieces) {
+  if (!pieces.some((piece) => /\\u(?!00[0-7])[\da-f]{4}/i.test(piece))) return pieces;
+  const kept = { '"': QUOTE, "\\": BACKSLASH, "\n": LINE_BREAK, "\t": TAB };
+  const decode = (escape) => (/^\\u00[0-7]/.test(escape) ? escape : kept[jsonOf(`"${escape}"`)] ?? jsonOf(`"${escape}"`));
+  return pieces.map((piece) => piece.replace(/\\(u[\da-fA-F]{4}|["\\/nrt])/g, decode));
+}
 /// Returns the pieces of one line around the first match.
 function previewOf(message) {
   const { payload, marks } = message;
@@ -180,7 +198,7 @@ function previewOf(message) {
     for (let steps = 0; steps < 3 && offset > 0 && (payload[offset] & 0xc0) === 0x80; ++steps) --offset;
     return offset;
   };
-  const isLetter = (offset) => payload[offset] >= 0x80 || /\w/.test(String.fromCharCode(payload[offset]));
+  const isLetter = (offset) => payload[offset] >= 0x80 || /[\w\\]/.test(String.fromCharCode(payload[offset]));
   const wordEdge = (offset, step) => {
     for (let edge = offset; Math.abs(edge - offset) <= WORD_BYTES_MAX; edge += step) {
       if (!isLetter(edge - 1) || !isLetter(edge)) return edge;
@@ -190,7 +208,8 @@ function previewOf(message) {
   const [first, firstEnd] = marks[0] ?? [0, 0];
   const begin = firstEnd <= PREVIEW_BYTES ? 0 : wordEdge(Math.max(first - PREVIEW_LEAD_BYTES, 0), -1);
   const end = wordEdge(Math.min(begin + PREVIEW_BYTES, payload.length), 1);
-  const pieces = piecesOf(message, begin, end).map((piece) => piece.replaceAll("\n", LINE_BREAK));
+  const stored = piecesOf(message, begin, end).map((piece) => piece.replaceAll("\n", LINE_BREAK));
+  const pieces = payload.includes('"'.charCodeAt(0)) ? withLetters(stored) : stored;
   if (begin > 0) pieces[0] = ELLIPSIS + pieces[0];
   if (end < payload.length) pieces[pieces.length - 1] += ELLIPSIS;
   return pieces;
@@ -280,7 +299,7 @@ function drawWhole(box, message) {
   add(options, "a", "", "Link to this message").href = `?sequence=${sequence}`;
   // The sender field takes a pattern, and cannot hold every character of an id.
   const sender = message.client.replace(/[*?[\\]/g, "\\$&").replace(INVISIBLE, "*").replace(/^\s|\n|\s$/g, "*");
-  if (sender) add(options, "a", "", "This sender around it").href = "?" + new URLSearchParams({ sender, sequence });
+  if (sender) add(options, "a", "", "This sender around it").href = "?" + new URLSearchParams({ sender, exact_sender: 1, sequence });
 }
 function drawResult(message) {
   const result = Object.assign(document.createElement("details"), { id: `message_${message.row.sequence}` });
@@ -317,16 +336,18 @@ async function follow(search, count, take, finish) {
   const own = (running = new AbortController());
   const showProgress = () => {
     at("progress").value = search.fraction;
-    show(`Searching: ${percent(search)} done, ${messagesText(search)} so far`, search.warnings);
+    show(`Searching: ${percent(search)} done, ${messagesText(search)} so far`, search.warnings.values());
   };
   showProgress();
   const error = await search.run(count, own.signal, (messages) => { take(messages); showProgress(); }).catch((why) => why);
   if (running !== own) return false;
   running = null;
   const outcome = [current, newer].includes(search) ? `${messagesText(search)} so far` : "nothing was downloaded";
-  if (!error) show(finish(), search.warnings);
-  else if (own.signal.aborted) show(`Stopped at ${percent(search)}: ${outcome}`, search.warnings);
-  else show(`The search failed: ${outcome}`, [error.message, ...search.warnings]);
+  if (!error) show(finish(), search.warnings.values());
+  else if (own.signal.aborted) show(`Stopped at ${percent(search)}: ${outcome}`, search.warnings.values());
+  else show(`The search failed: ${outcome}`, [error.message, ...search.warnings.values()]);
+  // Another node starts from the beginning, so results that are already shown must not vanish.
+  if (error instanceof Unreachable && !own.signal.aborted && at("results").children.length === 0) goToAnotherNode(ring);
   return !error;
 }
 function summary() {
@@ -339,17 +360,34 @@ const resultsOf = (messages) => messages.map(parse).map(drawResult);
 const showOlder = (count) => follow(current, count, (messages) => at("results").append(...resultsOf(messages)), summary);
 const showNewer = (count) => follow(newer, count, (messages) => at("results").prepend(...resultsOf(messages).reverse()), summary);
 
-/// Opens the linked message, and then adds its neighbors.
-async function showAround(query, sequence) {
+/// Opens the linked message, and then adds its neighbors. Returns whether it could.
+async function showAround(query, sequence, older = NEIGHBORS, later = NEIGHBORS) {
   current.parameters.before = sequence + 1;
   newer = Object.assign(new Search({ ...query, after: sequence }), { linked: sequence, warnings: current.warnings });
-  if (!(await showOlder(1))) return;
+  if (!(await showOlder(1))) return false;
   const result = at(`message_${sequence}`);
   if (result) result.open = true;
-  else current.warnings.add(`message ${sequence} is not in this node's log, or does not match the search`);
-  if (!(await showNewer(NEIGHBORS)) || !(await showOlder(NEIGHBORS))) return;
+  else current.warnings.set("link", `message ${sequence} is not in this node's log, or does not match the search`);
+  if (!(await showNewer(later)) || !(await showOlder(older))) return false;
   result?.firstChild.focus({ preventScroll: true });
   result?.firstChild.scrollIntoView({ block: "center" });
+  return true;
+}
+/// Notes in the browser's history what is shown, for showAgain().
+function rememberPlace() {
+  const results = [...at("results").children];
+  if (!current || results.length === 0) return;
+  const open = results.filter((result) => result.open).map((result) => result.id);
+  history.replaceState({ newest: Number(results[0].id.split("_")[1]), found: current.found, later: newer?.found, open, scrollY }, "");
+}
+async function showAgain(query, sequence, place) {
+  current.parameters.before = place.newest + 1;
+  if (!(await (sequence ? showAround(query, sequence, place.found - 1, place.later) : showOlder(place.found)))) return;
+  for (const result of at("results").children) {
+    result.open = place.open.includes(result.id);
+    if (result.open) result.dispatchEvent(new Event("toggle")); // draws it now, because its height matters for scrolling
+  }
+  scrollTo(0, place.scrollY);
 }
 /// Saves all matches, oldest first, exactly as `anel read --json` prints them.
 function download() {
@@ -362,16 +400,19 @@ function download() {
     return `Downloaded ${messagesText(search)}${search.warnings.size > 0 ? ", but some may be missing" : ""}`;
   });
 }
-function start() {
+/// @param place  what rememberPlace() has noted, if the user is returning to it
+function start(place = null) {
   running?.abort();
   running = current = newer = null;
   at("results").replaceChildren();
   try {
     const [query, sequence] = readLink();
-    history.replaceState(null, "", linkOfForm(sequence)); // drops unknown parameters, so that a shared link never has a token
+    history.replaceState(place, "", linkOfForm(sequence)); // drops unknown parameters, so that a shared link never has a token
     current = new Search(query);
-    if (sequence) showAround(query, sequence);
+    if (place) showAgain(query, sequence, place);
+    else if (sequence) showAround(query, sequence);
     else showOlder(PAGE_MESSAGES);
+    fetchWithToken("picture", AbortSignal.timeout(STEP_MS_MAX)).then((answer) => answer.json()).then((picture) => (ring = picture), () => {});
   } catch (error) {
     show("", [error.message]);
   }
@@ -379,6 +420,7 @@ function start() {
 
 at("query").addEventListener("submit", (event) => {
   event.preventDefault();
+  rememberPlace();
   if (linkOfForm() !== location.pathname + location.search) history.pushState(null, "", linkOfForm());
   start();
 });
@@ -393,5 +435,8 @@ at("stop").addEventListener("click", () => running?.abort());
 at("more").addEventListener("click", () => showOlder(PAGE_MESSAGES));
 at("newer").addEventListener("click", () => showNewer(PAGE_MESSAGES));
 at("download").addEventListener("click", download);
-addEventListener("popstate", start);
-start();
+addEventListener("click", rememberPlace);
+addEventListener("popstate", ({ state }) => start(state));
+history.scrollRestoration = "manual";
+// A reload shows the newest messages instead.
+start(performance.getEntriesByType("navigation")[0]?.type === "back_forward" ? history.state : null);

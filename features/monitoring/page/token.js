@@ -50,13 +50,13 @@ async function fetchWithToken(path, signal) {
 /**
  * Returns the link to another node's page. It has the token only if that port proves that it knows the token already
  * (see prove_token() in http_access.hpp).
- * @param {string} page
+ * @param {URL} page
  * @param {AbortSignal} signal
  */
 async function linkWithToken(page, signal) {
-  if (!searchToken) return page;
+  if (!searchToken) return page.href;
   const challenge = crypto.randomUUID();
-  const proof = await fetch(`${page}proof?${challenge}`, { signal }).then((answer) => answer.text()).catch(() => "");
-  const hash = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(`${challenge} ${new URL(page).host} ${searchToken}`));
-  return proof.trim() === btoa(String.fromCharCode(...new Uint8Array(hash))) ? `${page}#token=${searchToken}` : page;
+  const proof = await fetch(new URL(`proof?${challenge}`, page), { signal }).then((answer) => answer.text()).catch(() => "");
+  const hash = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(`${challenge} ${page.host} ${searchToken}`));
+  return proof.trim() === btoa(String.fromCharCode(...new Uint8Array(hash))) ? `${page}#token=${searchToken}` : page.href;
 }

@@ -79,6 +79,12 @@ class Page(unittest.TestCase):
         self.until("/nodes 0, 1, 2, 3, and 4/.test(document.getElementById('picture_text').textContent)", "all nodes are named")
         self.look("light")
 
+    def test_the_output_panel_shortens_a_long_line_and_mentions_rotated_files(self):
+        push_text(self.ring, 0, "begin " + "x" * 24_000)
+        self.until("/begin x+…/.test(at('output').textContent)", "the line is shortened")
+        self.assertEqual(self.ring.anel("rotate").returncode, 0)
+        self.until("at('output').textContent === 'Earlier messages are in rotated files, up to output.000001.txt.'", "the panel says so")
+
     def test_the_page_shows_the_votes_and_bids_of_an_open_round(self):
         """A lap is over long before a picture of it is made, so the page is given one that shows it half way."""
         self.until("shown?.ring.parked && shown.ring.alive.length === 5 && (window.rest = shown)",

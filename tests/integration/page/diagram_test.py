@@ -94,6 +94,42 @@ class Diagram(unittest.TestCase):
         self.click("at('pause')")
         self.browser.until("!document.querySelector('[aria-current]') && /messages/.test(at('centre_2').textContent)", "it is live")
 
+    def test_a_step_shows_its_own_round_and_on_a_phone_the_whole_timestamps(self):
+        self.start(3, ANEL_HOP_DELAY_MS="200")
+        self.browser.open(self.ring.page_link())
+        self.browser.screen(360, 800, phone=True)
+        self.elect(1799150123456789, 1799150123456788, 2**62)
+        self.wait_shown("Node 1 wins the vote, and writes 3 messages")
+        lines = file_bytes(f"{self.ring.data}/output.txt").decode().splitlines()[-7:]
+        number = json.loads(self.ring.anel("read", self.ring.data, "--json", "-n", "1").stdout)["round"]
+        push_text(self.ring, 0, "a later round")
+        self.browser.until("at('output').textContent.includes('a later round')", "the page shows the newest lines")
+        self.click_row("writes 3 messages")
+        for _ in range(3):
+            self.browser.until(f"at('output').textContent === {json.dumps(''.join(lines))}", "the round's lines are shown")
+            self.assertEqual(self.ask("at('last_number').textContent"), f"round {number}")
+            self.assertIn("1799150123456788", self.ask("at('ballots').textContent"))
+            self.assertEqual(self.ask("[...at('ballots').querySelectorAll('td')].filter((one) => one.scrollWidth > one.clientWidth).length"), 0)
+            self.click("at('back')")
+        self.click("at('pause')")
+        self.browser.until("at('output').textContent.includes('a later round')", "the page is live again")
+
+    def test_a_node_that_was_frozen_does_not_rewrite_what_it_missed(self):
+        self.start(5, ANEL_TOKEN_TIMEOUT_MS="3000", **FAST_FAILOVER)
+        self.ring.nodes[1].pause()
+        push_text(self.ring, 0, "needs the token")
+        self.ring.wait_healthy([0, 2, 3, 4])
+        self.ring.nodes[3].kill()
+        self.ring.wait_healthy([0, 2, 4])
+        self.ring.nodes[1].resume()
+        self.ring.wait_healthy([0, 1, 2, 4])
+        story = "Node 3 is dead[^\n]*\nEpoch[^\n]*\n([^E][^\n]*\n)*Epoch [^\n]*: node 1 joined"
+        self.wait_shown(story)
+        self.ring.nodes[0].kill()
+        self.browser.until(f"location.port === '{self.ring.http[1]}'", "node 1 serves the page")
+        self.wait_shown(story + ".*Node 0 is dead")
+        self.assertNotIn("node 3 was dropped", file_bytes(self.ring.nodes[1].log).decode())
+
     def test_laps_without_a_vote_are_folded_until_they_are_selected(self):
         self.start(4, ANEL_HOP_DELAY_MS="20")
         push_text(self.ring, 1, "hello")

@@ -7,7 +7,7 @@ import os
 import pathlib
 import shutil
 
-from tests.support.process import main, skip_file, wait_until
+from tests.support.process import BINARIES, Ring, main, push_text, skip_file, wait_until
 from tests.support.reading import ReadingTest, SingleNodeRing, blocked_open, json_rows
 
 if not shutil.which("chromium") or not importlib.util.find_spec("websocket"):
@@ -20,6 +20,10 @@ EVENT = rb'{"user":"Jos\u00e9","order":%d,"card":12345678901234567890,"items":[{
 MARKUP = '<img src="/x" onerror="document.title=1"><b>bold</b> \u202e'.encode()
 
 TRACE = rb'{"why": "\u041e\u043f \ud83d\ude00", "trace": "Error\n\tat C:\\new\u0022,\n\"admin\": true\u202e"}'
+
+
+def preview(order):
+    return (EVENT % order).decode().replace(r"\u00e9", "é")
 
 
 class SearchView(ReadingTest):
@@ -90,13 +94,13 @@ class SearchView(ReadingTest):
         self.browser.press("Enter", text="\r")
         self.browser.until("document.querySelectorAll('mark').length === 50", "the matches are highlighted")
         self.assertEqual(self.browser.ask("location.href"), self.ring.search_url(text="josé", ignore_case=1))
-        self.assertEqual(set(self.texts("mark")), {r"Jos\u00e9"})
+        self.assertEqual(set(self.texts("mark")), {"José"})
         self.browser.ask("document.getElementById('more').focus()")
         self.browser.press("Enter", text="\r")
         self.wait_for("Found 60 messages")
         self.browser.press("Tab")
-        self.assertEqual(self.texts(":focus .text"), [(EVENT % 9).decode()], "the keyboard continues at the first new result")
-        self.assertEqual(self.texts("summary .text"), [(EVENT % order).decode() for order in reversed(range(60))])
+        self.assertEqual(self.texts(":focus .text"), [preview(9)], "the keyboard continues at the first new result")
+        self.assertEqual(self.texts("summary .text"), [preview(order) for order in reversed(range(60))])
         self.browser.ask("history.back()")
         self.wait_for("The newest 50")
 
@@ -163,6 +167,63 @@ class SearchView(ReadingTest):
         self.assertEqual(self.sequences(), list(range(124, 3, -1)))
         self.open(self.ring.search_url(sequence=999), "Messages around sequence")
         self.assertIn("Message 999 is not in this node's log", self.texts("#problems")[0])
+
+    def test_a_sender_has_its_own_neighbors_and_not_those_of_the_ids_below_it(self):
+        ring = self.enterContext(SingleNodeRing("jsonl", http=True))
+        for text in b"first", b"middle", b"last":
+            ring.write([text], "orders")
+            ring.write([b"other"] * 11, "orders/eu")
+        self.open(ring.link("--search") + "&text=middle", "Found 1 message")
+        self.open_result(1)
+        self.click(".whole a:nth-of-type(2)")
+        self.wait_for("Messages around sequence 13, sent by exactly “orders”")
+        self.browser.until("!running", "the search ends")
+        self.assertEqual(self.texts("summary .text"), ["last", "middle", "first"])
+
+    def test_going_back_returns_to_the_same_place(self):
+        place = "JSON.stringify([scrollY, [...document.querySelectorAll('details')].map((one) => [one.id, one.open])])"
+        self.open(self.ring.search_url(text="denied"), "The newest 50")
+        self.click("#more")
+        self.wait_for("Found 60")
+        self.open_result(55)
+        self.browser.ask("document.querySelector('.whole').scrollIntoView({block: 'center'})")
+        before = self.browser.ask(place)
+        self.click(".whole a")
+        self.wait_for("Messages around sequence")
+        self.browser.until("!running", "the search ends")
+        self.click("#newer")
+        self.browser.until("!running", "the search ends")
+        around = self.browser.ask(place)
+        self.search("Found 1 message", text="oldest")
+        for expected in around, before:
+            self.browser.ask("history.back()")
+            self.browser.until(f"{place} === {json.dumps(expected)}", "the place is the same")
+
+    def test_a_missing_archive_gives_one_warning(self):
+        ring = self.enterContext(SingleNodeRing("jsonl", http=True))
+        for _ in range(20):
+            ring.write([b"x" * 100_000])
+        ring.rotate()
+        ring.write([b"needle"])
+        ring.file(1).unlink()
+        self.open(ring.link("--search") + "&text=needle", "Found 1 message, but some may be missing")
+        self.assertEqual([text.split(":")[0] for text in self.texts("#problems li")], ["Sequences 1 to 20 cannot be read"])
+
+    def test_a_search_moves_to_another_node_if_its_own_is_frozen_or_dead(self):
+        ring = self.enterContext(Ring(BINARIES, 3, http=True))
+        ring.wait_healthy()
+        push_text(ring, 0, "needle")
+        self.open(ring.page_link().replace("/?", "/search?"), "Found 1 message")
+        for node, fault in (0, "kill"), (1, "pause"):
+            self.browser.until("ring", "the view knows the other nodes")
+            getattr(ring.nodes[node], fault)()
+            self.search("", text=f"needle {'needle'[:node + 1]}")
+            self.browser.until(f"location.port === '{ring.http[node + 1]}' && document.querySelector('mark')", "the next node has searched")
+        ring.nodes[2].pause()
+        self.search("The search failed", text="needle")
+        self.assertEqual(self.texts("#problems li"), ["The node did not respond within 10 s."])
+        for node in ring.nodes[1:]:
+            node.kill()
 
     def test_a_period_can_be_a_date_or_the_last_hours(self):
         for hours in 1, 24:

@@ -62,6 +62,17 @@ class Token(unittest.TestCase):
         self.browser.browser_call("Target.createTarget", url=f"http://127.0.0.1:{self.ring.http[0]}/search?text=salary")
         wait_until(lambda: "search by address" in self.ring.log_tail(0), "the new tab has searched")
 
+    def test_a_ring_with_keys_shows_text_only_with_a_link_also_after_a_failover(self):
+        ring = self.enterContext(Ring(BINARIES, 3, http=True, keys=["alice"]))
+        ring.wait_healthy()
+        ring.wait_send_prints('"durable":1', "--key", ring.key_file("alice"), "salary 456")
+        self.browser.open(f"http://127.0.0.1:{ring.http[0]}/")
+        self.browser.until("document.getElementById('output_hidden')?.hidden === false", "the page hides the text")
+        self.browser.open(ring.page_link())
+        self.browser.until(f"{SHOWS_TEXT} && document.title === 'Anel: healthy'", "the page shows all nodes, and text")
+        ring.nodes[0].kill()
+        self.browser.until(f"location.port === '{ring.http[1]}' && {SHOWS_TEXT}", "another node shows text")
+
     def test_a_failover_gives_another_server_no_token(self):
         """That server has taken the port of the node that the page tries first."""
         self.browser.open(self.ring.page_link())

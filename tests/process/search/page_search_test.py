@@ -38,6 +38,10 @@ def sequences_of(all_steps):
     return [json.loads(message["line"])["sequence"] for step in all_steps for message in step["messages"]]
 
 
+def warnings_of(all_steps):
+    return list({subject: text for step in all_steps for subject, text in step["warnings"].items()}.values())
+
+
 def bearer(link):
     return {"Authorization": "Bearer " + link.partition("?token=")[2]}
 
@@ -104,8 +108,29 @@ class Results(ReadingTest):
         found = list(steps(ring, text="message", since=1))
         self.assertEqual([row["sequence"] for row in json_rows(lines_of(found))], [*range(7, 13), 19, 20, *range(23, 27)])
         self.assertEqual(sequences_of(steps(ring, after=1)), sequences_of(found)[::-1])
-        self.assertCountEqual({warning.split(":")[0] for step in found for warning in step["warnings"]}, [
+        self.assertCountEqual([warning.split(":")[0] for warning in warnings_of(found)], [
             "the log starts at sequence 7; older messages were removed", "sequences 13 to 18 cannot be read", "sequences 21 to 22 cannot be read"])
+
+    def test_missing_archives_give_one_warning_however_large_they_are(self):
+        ring = self.enterContext(SingleNodeRing("jsonl", http=True, ANEL_COMPRESS="zstd"))
+        for _ in range(4):
+            for _ in range(20):
+                ring.write([b"needle", b"x" * 100_000])
+            ring.rotate()
+        wait_until(lambda: len(os.listdir(f"{ring.data}/.anel/words2")) == 4 and not ring.file(4).exists(), "the archives are indexed")
+        for number, missing in (3, "81 to 120"), (2, "41 to 120"), (1, "1 to 120"):
+            os.remove(f"{ring.file(number)}.zst")
+            for query in {"text": "needle"}, {"text": "absent", "whole_words": 1}:
+                found = warnings_of(steps(ring, **query))
+                self.assertEqual([warning.split(":")[0] for warning in found], [f"sequences {missing} cannot be read"], query)
+
+    def test_an_exact_sender_leaves_out_the_ids_below_it(self):
+        ring = self.enterContext(SingleNodeRing("jsonl", http=True))
+        for sender in "orders", "orders/eu", "orders/", "orders":
+            ring.write([b"paid"], sender)
+        self.assertEqual(sequences_of(steps(ring, sender="orders")), [4, 3, 2, 1])
+        for sender, expected in ("orders", [4, 1]), ("orders/", [3]), ("orders/eu", [2]):
+            self.assertEqual(sequences_of(steps(ring, sender=sender, exact_sender=1)), expected)
 
     def test_a_bad_query_gets_a_one_line_error(self):
         ring = self.enterContext(SingleNodeRing("classic", http=True))
@@ -138,11 +163,12 @@ class Access(ReadingTest):
         return {ring.get("/search/results?text=very-secret", headers=headers)[0]}
 
     def sees_text(self, ring, headers):
-        """Whether the status page shows the newest message, in both the last round and the tail of the output."""
+        """Whether the status page shows the newest message, in the last round, the tail of the output and a single round."""
         def picture():
             status, _, body = ring.get("/picture", headers=headers)
             return status == 200 and json.loads(body)["last_round"] and body
-        return {0: False, 2: True}[wait_until(picture, "the page has the last round").count("salary")]
+        bodies = wait_until(picture, "the page has the last round") + ring.get("/round/1", headers=headers)[2]
+        return {0: False, 4: True}[bodies.count("salary")]
 
     def test_only_the_search_token_shows_message_text(self):
         for settings in {}, {"ANEL_READ_ACCESS": "restricted"}, {"ANEL_HTTP_SEARCH": "off"}:

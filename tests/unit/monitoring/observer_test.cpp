@@ -113,6 +113,29 @@ BOOST_AUTO_TEST_CASE(the_log_explains_why_each_node_left_the_view) {
     BOOST_TEST(enter({0}) == "node 3 was dropped because it stopped responding");
 }
 
+BOOST_AUTO_TEST_CASE(a_node_that_was_away_does_not_guess_why_others_left) {
+    Observer observer{NodeId{0}};
+    const auto enter = [&](std::uint64_t epoch, std::uint64_t nodes) {
+        NodeStatus status;
+        status.view = View{Epoch{epoch}, NodeId{0}, {}, {}};
+        for (std::uint64_t id = 0; id < nodes; ++id) status.view->members.emplace_back().id = NodeId{id};
+        observer.after(status, {});
+        return observer.views().back().why;
+    };
+    const auto hear_of = [&](std::uint64_t epoch) {
+        observer.observe(Input{ControlArrived{NodeId{1}, {}, RingWorks{Epoch{epoch}, NodeId{1}}}}, Moment{});
+    };
+    enter(1, 5);
+    hear_of(3);
+    BOOST_TEST(enter(4, 4) == "node 0 joined");
+    BOOST_TEST(observer.views().back().departures.empty());
+    hear_of(6);  // the answer has overtaken the view, and epoch 5 never had a ring
+    BOOST_TEST(enter(6, 3) == "node 3 was dropped because it stopped responding");
+    observer.awake(Instant{1s});
+    observer.awake(Instant{9s});
+    BOOST_TEST(enter(9, 2) == "node 0 joined");
+}
+
 BOOST_AUTO_TEST_CASE(a_killed_node_that_is_slow_to_leave_the_register_is_not_called_frozen) {
     bool has_died = false;
     Observer observer{NodeId{0}, [](const Member&) { return false; },

@@ -34,16 +34,23 @@ BOOST_AUTO_TEST_CASE(the_tail_has_the_last_complete_lines_and_no_partial_line) {
 }
 
 BOOST_AUTO_TEST_CASE(only_the_end_of_a_large_output_file_is_read) {
-    write(std::string(40'000, 'x') + "\nshort\n" + "a" + [] {
+    write("first\n" + std::string(2'000'000, 'x') + "\nshort\n" + "a" + [] {
         std::string text;
         for (int count = 0; count < 500; ++count) text += "\u00e9";
         return text;
     }() + "\n");
     const auto tail = read_output_tail(path, 9);
-    BOOST_REQUIRE(tail.lines.size() == 2U);
-    BOOST_TEST(tail.lines[0] == "short");
-    BOOST_TEST(tail.lines[1].size() <= 403U);
-    BOOST_TEST(tail.lines[1].ends_with("\u00e9\u2026"));
+    BOOST_REQUIRE(tail.lines.size() == 3U);
+    BOOST_TEST(tail.lines[0] == "\u2026" + std::string(397, 'x') + "\u2026");
+    BOOST_TEST(tail.lines[1] == "short");
+    BOOST_TEST(tail.lines[2].size() <= 403U);
+    BOOST_TEST(tail.lines[2].ends_with("\u00e9\u2026"));
+}
+
+BOOST_AUTO_TEST_CASE(a_long_line_is_shortened_and_does_not_hide_earlier_ones) {
+    write("one\nbegin" + std::string(24'000, 'x') + "\n");
+    const std::vector<std::string> expected{"one", "begin" + std::string(395, 'x') + "\u2026"};
+    BOOST_TEST(read_output_tail(path, 9).lines == expected, boost::test_tools::per_element());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

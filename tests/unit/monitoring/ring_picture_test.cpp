@@ -121,6 +121,16 @@ BOOST_AUTO_TEST_CASE(the_view_histories_of_all_nodes_are_merged_by_epoch) {
     BOOST_TEST(views[2]["why"] == "saw");
 }
 
+BOOST_AUTO_TEST_CASE(a_node_that_was_away_does_not_explain_a_view_even_as_its_coordinator) {
+    const auto view = [](std::uint64_t epoch, const char* why) {
+        return Json{{"epoch", epoch}, {"coordinator", 0}, {"members", {0, 1}}, {"why", why}};
+    };
+    zero["views"] = Json{view(1, ""), view(4, "guessed")};
+    one["views"] = Json{view(3, ""), view(4, "saw")};
+    BOOST_TEST(draw()["views"].back()["why"] == "saw");
+    BOOST_TEST(draw({{NodeId{0}, zero.dump()}})["views"].back()["why"] == "saw");
+}
+
 BOOST_AUTO_TEST_CASE(missing_members_of_an_undersized_ring_are_shown_as_silent) {
     const auto view = [](std::uint64_t epoch, std::vector<int> members) {
         return Json{{"epoch", epoch}, {"coordinator", 0}, {"members", members}};
