@@ -110,6 +110,14 @@ class Compose(unittest.TestCase):
             command = services[f"client_{number}"]["command"]
             self.assertTrue(command[command.index("--nodes") + 1].startswith(f"cluster_sync_{number}:"), command)
 
+    def test_the_demo_begins_with_the_ring_and_the_guide_lists_its_variables(self):
+        demo = documents("docker-compose.yml")[0]
+        self.assertEqual(next(iter(demo)), "services")
+        self.assertEqual(list(demo["services"])[:10], [f"{kind}_{number}" for kind in ("cluster_sync", "client") for number in range(1, 6)])
+        guide = (REPOSITORY / "docs/guides/containers.md").read_text(encoding="utf-8")
+        used = re.findall(r"\$\{(\w+?)(?:_[2-5])?[:}]", (FOLDER / "docker-compose.yml").read_text(encoding="utf-8"))
+        self.assertEqual([name for name in used if f"`{name}" not in guide], [])
+
     def test_the_retention_settings_are_passed_to_the_nodes(self):
         for name, node in (("docker-compose.yml", "cluster_sync_5"), ("podman.yml", "cluster_sync_5"),
                            ("elastic.yml", "node"), ("three-machines.yml", "node_3")):
