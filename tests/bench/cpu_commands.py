@@ -79,7 +79,8 @@ def archiving(place, ring, text, scratch):
 
 
 def rows():
-    searches = (("a word", "word"), ("an accented name", "accent"), ("the same with `-i`", "any case"), ("a name without ASCII", "no ascii"))
+    searches = (("a word", "word"), ("an accented name", "accent"), ("the same with `-i`", "any case"),
+                ("a name without ASCII", "no ascii"))
     return [Row("cpu-commands", "commands on 150,000 JSON events, in CPU time", measured,
                 events.at_most(*((f"{what} in a plain file, against ripgrep", f"{key} plain", 3.5) for what, key in searches),
                                *((f"{what} in archives, against `rg -z`", f"{key} archived", 0.9) for what, key in searches),

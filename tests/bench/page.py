@@ -26,13 +26,13 @@ ENGLISH = """{rates}
 
 This disk took {sync} ms per sync; a quicker one favors Redis and SQLite, and a slower one favors Anel.
 
-Acks pause for {killed} ms when the holder is killed (bound: {bound} ms), and for {frozen} ms when it freezes (medians)."""
+The median pause in acks lasts for {killed} ms when the holder is killed (target: {bound} ms), and for {frozen} ms when it freezes."""
 
 PORTUGUESE = """{rates}
 
 Este disco levou {sync} ms em cada sync; um mais veloz favorece o Redis e o SQLite, e um mais lento favorece o Anel.
 
-Os acks param por {killed} ms quando o detentor cai (limite: {bound} ms), e por {frozen} ms quando ele trava (medianas)."""
+Na mediana, os acks param por {killed} ms quando o detentor cai (meta: {bound} ms), e por {frozen} ms quando ele trava."""
 
 
 def number(value):

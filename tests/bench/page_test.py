@@ -103,7 +103,7 @@ class Pages(unittest.TestCase):
         bound = 1000 * float(re.search(r"nodes are killed.*\| ([\d.]+) s", text_of("docs/internals/design.md"))[1])
         limits = [limit.at_most for row in pauses.rows() if row.name in ("pause-kill", "pause-all-but-one") for limit in row.limits]
         self.assertEqual(limits, [bound, bound])
-        measured, stated = re.search(r"(\S+) ms when the holder is killed \(bound: (\d+) ms", text_of("README.md")).groups()
+        measured, stated = re.search(r"(\S+) ms when the holder is killed \(target: (\d+) ms", text_of("README.md")).groups()
         self.assertEqual(int(stated), bound)
         self.assertLessEqual(float(measured), bound)
 
