@@ -77,9 +77,24 @@ class GuideTest(unittest.TestCase):
         token = (self.folder / "tokens").read_text().split()[1]
         self.sh(f"{' '.join(self.cluster.on_machine(1))} curl -fsS --retry 30 --retry-delay 1 --retry-all-errors -d posted "
                 f"-H 'Authorization: Bearer {token}' http://{self.address_of('anel-gateway')}:8090/message")
+        self.replace_gateway(token)
         self.scrape()
         self.browse()
         self.follow("Back up")
+
+    def replace_gateway(self, token):
+        """A sender that never retries gets every request through, because the old pod drains."""
+        sender = f"""{' '.join(self.cluster.on_machine(1))} sh -ec 'sent=0; until [ -e replaced ]; do sent=$((sent + 1))
+            curl -fsS -o /dev/null -m 60 -d "drained $sent" -H "Authorization: Bearer {token}" {self.address_of('anel-gateway')}:8090/message
+            done; echo $sent'""".replace("replaced", f"{self.folder}/replaced")
+        printed = self.sh(f"""trap 'touch replaced' EXIT
+            {sender} &
+            old=$(kubectl get pod -l app=anel-gateway -o name)
+            kubectl rollout restart deployment anel-gateway
+            kubectl wait $old --for delete --timeout 3m
+            touch replaced; wait $!""")
+        self.assertEqual([line for line in self.messages() if line.startswith("drained")],
+                         [f"drained {number + 1}" for number in range(int(printed.split()[-1]))])
 
     def scrape(self):
         job = blocks_of("Scrape", "yaml")[0].replace("/etc/anel-http", str(self.folder)).replace(
