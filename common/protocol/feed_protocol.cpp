@@ -95,7 +95,10 @@ std::optional<FeedAnswer> read_bounds(FieldReader& reader, bool has_count) {
     if (!read_hash(reader, bounds.ledger.value)) return std::nullopt;
     read_fields(reader, format, bounds.oldest, bounds.end, bounds.first, bounds.last, bounds.unnumbered_bytes,
                 bounds.is_replica);
-    if (has_count && reader.skip(1)) bounds.count = reader.number();
+    if (has_count && reader.skip(1)) {
+        bounds.count = FieldReader{reader.rest()}.number();  // a later release may send nil, to add fields after it
+        reader.skip(1);
+    }
     if (!reader.ok() || bounds.oldest.value == 0 || bounds.first.value == 0) return std::nullopt;
     bounds.format = format == name_of(OutputFormat::jsonl) ? OutputFormat::jsonl : OutputFormat::classic;
     if (format != name_of(bounds.format))
