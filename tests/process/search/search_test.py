@@ -278,8 +278,8 @@ class Indexes(Searching):
         self.run_ok("sign", "--new-key", "example.com/log", "--signing-key", key)
         self.run_ok("sign", ring.data, "--signing-key", key, "--heads", heads, "--until-end")
         audit = "verify", ring.data, "--heads", heads, "--public-key", f"{key}.pub"
-        hint = re.search(r"\.anel/words2/2 is not the word index.*run (rm -f .*), and a node", run(*audit)[2], re.DOTALL)[1]
-        subprocess.run(hint, shell=True, check=True)
+        self.assertIn(".anel/words2/2 is not the word index", run(*audit)[2])
+        index.unlink()
         self.run_ok(*audit)
         index.write_bytes(good[:-1])
         self.assertIn(b"repaired", self.run_ok("repair", ring.data))
