@@ -81,7 +81,8 @@ private:
                                                         : *archive_bytes;
         const auto rounds = std::max(std::min(end.round, mark_.round).value, file.base_round) - file.base_round;
         const bool has_index = size_of(index_name(file.number)).value_or(0) >= rounds * offsetof(IndexEntry, round);
-        if (size_of(name) != bytes || !has_index || suspects_.contains(file.number)) {
+        if ((name == archive ? archive_bytes : size_of(name)) != bytes || !has_index ||
+            suspects_.contains(file.number)) {
             const bool is_whole = ANEL_TRY(heal_file(file));
             if (const auto& now = !is_newest && size_of(archive) ? archive : plain; size_of(now)) name = now;
             if (is_whole) bytes = size_of(name).value_or(0);

@@ -32,7 +32,7 @@ public:
         // Stage new output files next to the staged ledger, so that the verifier finds them under their usual names.
         if (is_rotated()) to_.data = to_.anel;
 
-        ANEL_TRY(write_manifest(to_.anel, manifest_));
+        ANEL_TRY(write_manifest(to_.anel, manifest_, {backup_.anel, old_file_.number}));
         ANEL_TRY(stage_index());
         ANEL_TRY(stage_old_output());
         if (is_rotated()) ANEL_TRY(copy_output(source_, old_file_.number + 1, to_, progress_));

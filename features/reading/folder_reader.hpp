@@ -54,6 +54,8 @@ public:
     /// Refreshes and then behaves like MessageSource::commit_cursor(). This is the only call that writes to the folder.
     /// Fails with `malformed` for an invalid name, with `name_refused`, or like read().
     [[nodiscard]] ReadResult<CommittedCursor> commit_cursor(const CommitCursor& request, const NameUser& user = {});
+    /// Saves reading the older part of the manifest whenever the folder is opened. See read_manifest().
+    void assume_manifest(Manifest known) { known_manifest_ = std::move(known); }
     /// Closes all files, so that deleted ones stop using disk space. The next call reopens the folder.
     void close() { rounds_.reset(); }
     /// Whether the ring may be running on another host or VM that shares this folder with us.
@@ -114,6 +116,7 @@ private:
     std::filesystem::path folder_;
     ReadLevel read_level_;
     const std::atomic<Round>* known_durable_ = nullptr;
+    Manifest known_manifest_;
     std::optional<DurableRounds> rounds_;  ///< unset while the folder is closed
     std::optional<BootId> remote_boot_;    ///< set once another host or VM is seen writing to the folder
     Env::Time check_records_at_;

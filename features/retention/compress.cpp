@@ -250,13 +250,14 @@ Result<std::set<std::uint64_t, std::greater<>>> list_plain_files(const Folder& d
 }  // namespace
 
 Result<CompressReport> compress_rotated(const std::filesystem::path& folder, Backoff& backoff,
-                                        const std::function<bool()>& should_continue, RemovedFiles* removed) {
+                                        const std::function<bool()>& should_continue, RemovedFiles* removed,
+                                        const Manifest& known) {
     const auto folders = ANEL_TRY(open_folder_to_read(folder));
     const auto plain = ANEL_TRY(list_plain_files(folders.data));
     std::erase_if(backoff, [&](const auto& one) { return !plain.contains(one.first) || one.second <= env().now(); });
     CompressReport report;
     if (plain.size() == backoff.size()) return report;
-    const auto ledger = ANEL_TRY(open_to_read(folder));
+    const auto ledger = ANEL_TRY(open_to_read(folder, MissingOutput::refuse, known));
     const auto& manifest = ledger.output.manifest();
     bool waits_for_others = true;
     for (const auto number : plain) {

@@ -9,6 +9,7 @@
 
 #include "common/files/io/folder.hpp"
 #include "features/retention/removed_files.hpp"
+#include "ring/ledger/output/manifest_file.hpp"
 
 namespace anel {
 
@@ -26,8 +27,10 @@ struct CompressReport {
 /// @param backoff  the retry times of files that have failed. Pass the same map to every call.
 /// @param should_continue  called every few milliseconds; return false to cancel and leave the file unchanged
 /// @param removed  if set, tracks the plain files that are deleted
+/// @param known  see read_manifest()
 [[nodiscard]] Result<CompressReport> compress_rotated(
     const std::filesystem::path& folder, Backoff& backoff,
-    const std::function<bool()>& should_continue = [] { return true; }, RemovedFiles* removed = nullptr);
+    const std::function<bool()>& should_continue = [] { return true; }, RemovedFiles* removed = nullptr,
+    const Manifest& known = {});
 
 }  // namespace anel

@@ -2,14 +2,34 @@
 
 #include <algorithm>
 #include <string>
+#include <vector>
 
 #include "features/search/word_index.hpp"
+#include "ring/ledger/index/round_index.hpp"
 #include "ring/ledger/output/removals.hpp"
 
 namespace anel {
 
-Result<void> Inventory::update(const Folders& folders) {
+Result<void> Inventory::list(const Folders& folders) {
+    std::vector<Entry> listed(range_.newest + 1 - std::min(range_.first, range_.newest));
+    const auto note = [&](std::optional<std::uint64_t> Entry::* part, std::uint64_t number) {
+        if (number >= range_.first && number <= range_.newest) listed[number - range_.first].*part = 0;
+    };
+    for (const auto& name : ANEL_TRY(folders.data.names()))
+        note(name.ends_with(".zst") ? &Entry::archive : &Entry::plain, rotated_number(name).value_or(0));
+    for (const auto number : ANEL_TRY(list_indexed(folders))) note(&Entry::index, number);
+    for (const auto number : ANEL_TRY(list_word_indexes(folders))) note(&Entry::words, number);
+    for (auto number = range_.first; const auto& entry : listed) {
+        if (entry.index) growing_ = number;
+        record(number++, entry);
+    }
+    return {};
+}
+
+Result<void> Inventory::update(const Folders& folders, bool needs_sizes) {
     range_ = ANEL_TRY(read_manifest_range(folders.anel));
+    if (needs_sizes && !std::exchange(has_sizes_, true)) growing_ = 0;
+    else if (!has_sizes_ && growing_ == 0) ANEL_TRY(list(folders));
     // Go from newest to oldest, so that an index is measured after we have seen whether a newer one exists.
     const std::uint64_t lowest = std::clamp(growing_, range_.first, std::max(range_.first, range_.newest));
     for (auto number = range_.newest; number >= lowest; --number) {
@@ -30,8 +50,11 @@ void Inventory::examine(const Folders& folders, std::uint64_t number) {
         return status ? std::optional{in_blocks(status->bytes)} : std::nullopt;
     };
     // Compression creates the archive before it deletes the plain file, so this order finds at least one of them.
-    const Entry now{size_of(rotated_name(number)), size_of(archive_name(number)), size_of(index_name(number)),
-                    size_of(word_index_name(number))};
+    record(number, {size_of(rotated_name(number)), size_of(archive_name(number)), size_of(index_name(number)),
+                    size_of(word_index_name(number))});
+}
+
+void Inventory::record(std::uint64_t number, const Entry& now) {
     const Entry before = std::exchange(entries_[number], now);
     if (now == Entry{}) entries_.erase(number);
     if (now == before) return;

@@ -30,8 +30,9 @@ using FileNumbers = std::set<std::uint64_t, std::greater<>>;
 
 class Inventory {
 public:
-    /// Examines the files at both ends. The first call examines all files. Fails like read_manifest_range().
-    [[nodiscard]] Result<void> update(const Folders& folders);
+    /// Examines the files at both ends. The others are only listed, once, until a call `needs_sizes`.
+    /// Fails like read_manifest_range().
+    [[nodiscard]] Result<void> update(const Folders& folders, bool needs_sizes);
     /// Examines one file again.
     void examine(const Folders& folders, std::uint64_t number);
     /// Examines the next `count` files, from newest to oldest and then starting over. Returns their numbers.
@@ -42,7 +43,7 @@ public:
     /// Returns the number of the oldest file that was not deleted on purpose if that is missing, or else 0.
     [[nodiscard]] std::uint64_t find_missing_oldest(const Folders& folders);
 
-    /// The total size of the rotated files and of all indexes, as prune() counts it.
+    /// The total size of the rotated files and of all indexes, as prune() counts it. Too low until sizes are needed.
     [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
     /// The number of the oldest file that has text or an index, or 0.
     [[nodiscard]] std::uint64_t oldest() const { return entries_.empty() ? 0 : entries_.begin()->first; }
@@ -65,6 +66,11 @@ private:
         }
     };
 
+    /// Records all files that exist, with the size 0.
+    [[nodiscard]] Result<void> list(const Folders& folders);
+    void record(std::uint64_t number, const Entry& now);
+
+    bool has_sizes_ = false;
     std::map<std::uint64_t, Entry> entries_;  ///< keyed by file number; has no entry of which all files are missing
     ManifestRange range_;
     /// The newest file that has an index. Checkpoints no longer extend the indexes of older files.

@@ -23,17 +23,17 @@ Result<std::optional<IndexEntry>> first_changed(DurableRounds& rounds, Round fro
 
 }  // namespace
 
-std::string OutputCheck::run() {
+std::string OutputCheck::run(const Manifest& known) {
     const auto changed_at = change_time(Folder::open(folder_).value_or(Folder{}), output_name);
     if (!gate_.opens(changed_at, std::chrono::steady_clock::now()) && fault_.empty()) return {};
-    auto fault = find_fault();
+    auto fault = find_fault(known);
     // Other errors are not about output.txt, and the node or its readers report them.
     if (!fault) fault = fault.error().code == ErrorCode::modified_externally ? fault.error().message() : "";
     return std::exchange(fault_, *fault) == *fault ? fault_ : "";
 }
 
-Result<std::string> OutputCheck::find_fault() {
-    DurableRounds rounds{ANEL_TRY(open_to_read(folder_))};
+Result<std::string> OutputCheck::find_fault(const Manifest& known) {
+    DurableRounds rounds{ANEL_TRY(open_to_read(folder_, MissingOutput::refuse, known))};
     const auto& output = rounds.output();
     ANEL_TRY(check_files(rounds.ledger().folders, rounds.ledger().file, output));
     ANEL_TRY(rounds.refresh(Evidence::counters));

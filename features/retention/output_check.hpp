@@ -18,12 +18,13 @@ public:
     explicit OutputCheck(std::filesystem::path folder) : folder_{std::move(folder)} {}
 
     /// Call this about once a second. It reads the ledger only if output.txt has changed, or has a fault.
+    /// @param known  see read_manifest()
     /// @return a warning with a suggested fix, or an empty string
-    [[nodiscard]] std::string run();
+    [[nodiscard]] std::string run(const Manifest& known);
 
 private:
     /// Returns the fault, or an empty string if there is none.
-    [[nodiscard]] Result<std::string> find_fault();
+    [[nodiscard]] Result<std::string> find_fault(const Manifest& known);
 
     std::filesystem::path folder_;
     ChangeGate<std::int64_t> gate_;

@@ -114,7 +114,7 @@ Result<void> RetentionThread::inspect(ScanResult& result) {
                   [&](const auto& one) { return !compresses || !folders.data.find(rotated_name(one.first)); });
 
     if (Clock::now() >= check_output_at_) {
-        output_fault_ = output_check_.run();
+        output_fault_ = output_check_.run(manifest_);
         check_output_at_ = Clock::now() + wakeup_interval_max * 9 / 10;
     }
 
@@ -159,11 +159,16 @@ Result<void> RetentionThread::inspect(ScanResult& result) {
 Result<void> RetentionThread::update_inventory() {
     auto folders = ANEL_TRY(open_folder_to_read(folder_));
     if (!ANEL_TRY(open_inner_folders(folders))) return {};
-    if (inventory_gate_.opens(times_, Clock::now())) {
-        if (auto updated = inventory_.update(folders); !updated) {
+    const bool needs_sizes = settings_.retention.bytes != 0;
+    if (inventory_gate_.opens({times_, needs_sizes}, Clock::now())) {
+        if (auto updated = inventory_.update(folders, needs_sizes); !updated) {
             inventory_gate_.reopen();
             return updated;
         }
+    }
+    if (manifest_.back().number != inventory_.range().newest) {
+        manifest_ = ANEL_TRY(open_to_read(folder_, MissingOutput::allow, manifest_)).output.manifest();
+        old_files_ = {};
     }
     if (Clock::now() < review_at_) return {};
     review_at_ = Clock::now() + review_every;
@@ -187,11 +192,6 @@ Result<PruneReport> RetentionThread::scan(ScanResult& result, const std::stop_to
                          }};
     options.removed = &removed_;
     for (const auto& [file, why] : not_compressed_) options.not_compressible.insert(file);
-    const bool needs_manifest = settings_.retention.days != 0 || !result.readers.empty();
-    if (needs_manifest && manifest_.back().number != inventory_.range().newest) {
-        manifest_ = ANEL_TRY(open_to_read(folder_)).output.manifest();
-        old_files_ = {};
-    }
     if (prune_gate_.opens(prune_inputs(result, options), Clock::now())) {
         pruned_ = ANEL_TRY(prune(folder_, options));
         for (const auto& file : pruned_.removed) {
@@ -259,7 +259,7 @@ void RetentionThread::make_word_indexes(const std::stop_token& stop) {
         return !stop.stop_requested();
     };
     indexer_.add(inventory_.take_unindexed());
-    examine(indexer_.run(inventory_.range().first, should_continue));
+    examine(indexer_.run(inventory_.range().first, manifest_, should_continue));
 }
 
 void RetentionThread::make_archives(const std::stop_token& stop) {
@@ -270,7 +270,7 @@ void RetentionThread::make_archives(const std::stop_token& stop) {
         scan_if_due(stop);
         return !stop.stop_requested() && settings_.compress != Compress::off;
     };
-    const auto report = compress_rotated(folder_, backoff_, should_continue, &removed_);
+    const auto report = compress_rotated(folder_, backoff_, should_continue, &removed_, manifest_);
     examine(FileNumbers{inventory_.plain()});  // pass a copy, because this changes the set
     compress_error_ = report ? "" : "cannot compress files: " + report.error().message();
     if (!report) return;

@@ -122,12 +122,12 @@ private:
     WordIndexer indexer_{folder_};
     FolderTimes times_;  ///< updated by inspect()
     Inventory inventory_;
-    ChangeGate<FolderTimes> inventory_gate_;
+    ChangeGate<std::pair<FolderTimes, bool>> inventory_gate_;
     Clock::time_point review_at_{};
     ChangeGate<PruneInputs> prune_gate_;
     OldFiles old_files_;
     PruneReport pruned_;  ///< the result of the last prune()
-    Manifest manifest_;   ///< kept up to date if there is an age limit or a named reader
+    Manifest manifest_;   ///< updated with the inventory
     FileStatus output_;   ///< the status of output.txt at the last scan
     Clock::time_point poll_at_{};
     Clock::duration poll_after_{};

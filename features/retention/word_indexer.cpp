@@ -15,7 +15,7 @@
 
 namespace anel {
 
-FileNumbers WordIndexer::run(std::uint64_t first, const std::function<bool()>& should_continue) {
+FileNumbers WordIndexer::run(std::uint64_t first, const Manifest& known, const std::function<bool()>& should_continue) {
     FileNumbers finished;
     if (due_.empty()) return finished;
     auto folders = open_folder_to_read(folder_);  // the retention thread reports any error
@@ -26,6 +26,7 @@ FileNumbers WordIndexer::run(std::uint64_t first, const std::function<bool()>& s
             back_off(0, "cannot clean up word indexes: " + swept.error().message());
     }
     FolderReader reader{folder_};
+    reader.assume_manifest(known);
     for (const auto file : std::exchange(due_, {})) {
         (check(reader, *folders, file, should_continue) ? finished : due_).insert(file);
     }

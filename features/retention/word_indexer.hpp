@@ -22,9 +22,11 @@ public:
     /// Checks the scheduled files, newest first. Builds missing or unusable indexes, and deletes orphaned ones. A file
     /// that cannot be finished now stays scheduled. Each failure is logged once per file.
     /// @param first  the number of the oldest file in the manifest
+    /// @param known  see read_manifest()
     /// @param should_continue  called every few milliseconds; return false to cancel. It may call add().
     /// @return the files that were finished
-    [[nodiscard]] FileNumbers run(std::uint64_t first, const std::function<bool()>& should_continue);
+    [[nodiscard]] FileNumbers run(std::uint64_t first, const Manifest& known,
+                                  const std::function<bool()>& should_continue);
 
 private:
     /// Changes whenever the archive or its index is replaced.

@@ -11,7 +11,7 @@ bool has_text(const Folders& folders) {
     return folders.data.size_of(output_name) > 0 || !check_no_rotated_files(folders);
 }
 
-Result<OpenedLedger> open_to_read(const std::filesystem::path& folder, MissingOutput missing) {
+Result<OpenedLedger> open_to_read(const std::filesystem::path& folder, MissingOutput missing, const Manifest& known) {
     auto folders = ANEL_TRY(open_folder_to_read(folder));
     const bool inner = ANEL_TRY(open_inner_folders(folders));
     auto file = inner ? ANEL_TRY(LedgerFile::open(folders, false)) : std::nullopt;
@@ -38,7 +38,7 @@ Result<OpenedLedger> open_to_read(const std::filesystem::path& folder, MissingOu
     ANEL_TRY(check_inner_folders(folders));
     const auto boot = ANEL_TRY(this_boot());
     auto mark = ANEL_TRY(newest_mark(folders, file->identity().id));
-    auto output = ANEL_TRY(OutputReader::open(folders));
+    auto output = ANEL_TRY(OutputReader::open(folders, known));
     if (!output && missing == MissingOutput::refuse) return output_is_missing(folders);
     if (!output) output = ANEL_TRY(OutputReader::open_without_newest(folders));
     return OpenedLedger{std::move(folders), std::move(*file), std::move(mark), std::move(*output), boot};

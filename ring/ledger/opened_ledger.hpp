@@ -27,7 +27,9 @@ enum class MissingOutput {
 /// Fails with `folder_unusable` if there is no ledger, and with `ledger_damaged` or `modified_externally` if it is
 /// incomplete.
 /// Also fails with `io_failed`, or with `unsupported` for another format version.
+/// @param known  see read_manifest()
 [[nodiscard]] Result<OpenedLedger> open_to_read(const std::filesystem::path& folder,
-                                                MissingOutput missing = MissingOutput::refuse);
+                                                MissingOutput missing = MissingOutput::refuse,
+                                                const Manifest& known = {});
 
 }  // namespace anel

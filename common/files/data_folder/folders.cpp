@@ -4,12 +4,15 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <fnmatch.h>
+#include <mntent.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
+#include <climits>
 #include <cstring>
 #include <string>
 #include <vector>
@@ -70,16 +73,31 @@ Result<void> check_part(const Folders& folders, const std::filesystem::path& par
                     "move it away");
 }
 
+/// Returns false only if the table of mounts shows that nothing is mounted inside the folder.
+bool may_contain_mounts(const std::filesystem::path& folder) {
+    std::error_code failed;
+    const auto prefix = (std::filesystem::canonical(reachable(folder), failed) / "").string();
+    FILE* table = failed ? nullptr : ::setmntent("/proc/self/mounts", "r");
+    if (table == nullptr) return true;
+    mntent mount{};
+    std::array<char, std::size_t{4} * PATH_MAX> line{};
+    bool is_found = false;
+    while (!is_found && ::getmntent_r(table, &mount, line.data(), line.size()) != nullptr)
+        is_found = std::string_view{mount.mnt_dir}.starts_with(prefix);
+    ::endmntent(table);
+    return is_found;
+}
+
 /// Lists the entries of a folder that check_part() has to look at, which are all but the regular files on the folder's
-/// own mount. This takes one system call for each entry, which matters with many archives. Errors are ignored, because
-/// the code that opens the folder reports them.
-std::vector<std::string> unusual_names(const std::filesystem::path& folder) {
+/// own mount. Without mounts, this usually needs no system call for each of the many archives. Errors are ignored,
+/// because the code that opens the folder reports them.
+std::vector<std::string> unusual_names(const std::filesystem::path& folder, bool has_mounts) {
     std::vector<std::string> names;
     DIR* listing = ::opendir(reachable(folder).c_str());
     if (listing == nullptr) return names;
     while (const dirent* entry = ::readdir(listing)) {
         // Skip hidden names. Emacs, for example, creates a hidden symlink while a file is being edited.
-        if (entry->d_name[0] == '.') continue;
+        if (entry->d_name[0] == '.' || (entry->d_type == DT_REG && !has_mounts)) continue;
         struct statx status{};
         if (::statx(::dirfd(listing), entry->d_name, AT_SYMLINK_NOFOLLOW, STATX_TYPE, &status) != 0) continue;
         if (!S_ISREG(status.stx_mode) || (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)
@@ -90,19 +108,20 @@ std::vector<std::string> unusual_names(const std::filesystem::path& folder) {
 }
 
 /// Checks a file, or a folder with all that it contains.
-Result<void> check_tree(const Folders& folders, const std::filesystem::path& part) {
+Result<void> check_tree(const Folders& folders, const std::filesystem::path& part, bool has_mounts) {
     ANEL_TRY(check_part(folders, part));
-    for (const auto& name : unusual_names(part)) ANEL_TRY(check_tree(folders, part / name));
+    for (const auto& name : unusual_names(part, has_mounts)) ANEL_TRY(check_tree(folders, part / name, has_mounts));
     return {};
 }
 
 Result<void> check_parts(const Folders& folders) {
     const PermissionScope scope{folders.data.user()};
-    for (const auto& name : unusual_names(folders.path)) {  // output.txt, or a rotated one such as output.000001.txt
+    const bool has_mounts = may_contain_mounts(folders.path);
+    for (const auto& name : unusual_names(folders.path, has_mounts)) {
         if (name == "output.txt" || ::fnmatch("output.[0-9]*.txt?(.zst)", name.c_str(), FNM_EXTMATCH) == 0)
             ANEL_TRY(check_part(folders, folders.path / name));
     }
-    return check_tree(folders, folders.path / ledger_folder);
+    return check_tree(folders, folders.path / ledger_folder, has_mounts);
 }
 
 }  // namespace

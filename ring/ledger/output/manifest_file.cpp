@@ -80,14 +80,26 @@ Result<std::optional<std::vector<OutputFile>>> read_manifest_chunk(const Folder&
     return intact;
 }
 
-Result<Manifest> read_chunks(const Folder& anel, const Chunks& chunks) {
-    Manifest manifest;
-    std::uint64_t next = chunks.first;
+/// Returns the entries of `known` that precede its last chunk, if that chunk is still part of the stored manifest. An
+/// entry has a random tag, so an equal one belongs to the same history.
+Manifest still_valid(const Folder& anel, const Chunks& chunks, const Manifest& known) {
+    Manifest valid;
+    if (known.first_entry() > chunks.first || known.back().number < chunks.first + chunk_entries) return valid;
+    const auto last = chunk_of(known.back().number);
+    const auto stored = read_manifest_chunk(anel, last).value_or(std::nullopt);
+    if (!stored || stored->empty() || stored->front() != known.file(last)) return valid;
+    for (auto number = chunks.first; number < last; ++number) valid.push_back(known.file(number));
+    return valid;
+}
+
+Result<Manifest> read_chunks(const Folder& anel, const Chunks& chunks, const Manifest& known) {
+    Manifest manifest = still_valid(anel, chunks, known);
+    std::uint64_t next = std::max(chunks.first, manifest.back().number + 1);
     const auto damaged = [&] {
         return ledger_damaged(
             fmt::format(".anel/{} is damaged or missing (entry {})", chunk_name(chunk_of(next)), next));
     };
-    for (auto chunk = chunks.first; chunk <= chunks.last; chunk += chunk_entries) {
+    for (auto chunk = next; chunk <= chunks.last; chunk += chunk_entries) {
         const auto entries = ANEL_TRY(read_manifest_chunk(anel, chunk));
         if (!entries || next != chunk) return damaged();
         // An invalid last entry is ignored, because a power cut may have left it half-written, and nothing depends on
@@ -125,14 +137,15 @@ Result<void> put_marker(const Folder& anel, std::uint64_t chunk) {
 
 }  // namespace
 
-Result<Manifest> read_manifest(const Folder& anel) {
+Result<Manifest> read_manifest(const Folder& anel, const Manifest& known) {
     if (!anel.valid()) return Manifest{};
     auto chunks = ANEL_TRY(list_chunks(anel));
     return retry_on_race([&]() -> Result<Manifest> {
-        auto manifest = read_chunks(anel, chunks);
+        auto manifest = read_chunks(anel, chunks, known);
         // Reads are not atomic. If a node repairs a half-written last entry and adds the next one while we read, we see
         // a bad entry followed by a good one. Real damage is still there on a second read.
-        if (!manifest && manifest.error().code == ErrorCode::ledger_damaged) manifest = read_chunks(anel, chunks);
+        if (!manifest && manifest.error().code == ErrorCode::ledger_damaged)
+            manifest = read_chunks(anel, chunks, known);
         // Retry if the chunks changed. Retention may have deleted one, and a paused node may have partly recreated it.
         if (const auto before = std::exchange(chunks, ANEL_TRY(list_chunks(anel))); before == chunks) return manifest;
         return try_again(".anel/manifest changed during the read");
@@ -170,10 +183,16 @@ tl::unexpected<Error> manifest_is_cut(const std::filesystem::path& folder) {
 
 Result<void> write_manifest_entry(const Folder& anel, const OutputFile& file) { return put_entries(anel, {&file, 1}); }
 
-Result<void> write_manifest(const Folder& anel, const Manifest& manifest) {
+Result<void> write_manifest(const Folder& anel, const Manifest& manifest, const EarlierManifest& earlier) {
+    const auto link_chunk = [&](std::uint64_t chunk) {
+        const auto file = earlier.anel.open_file(chunk_name(chunk)).value_or(File{});
+        return file.valid() && anel.link(file, chunk_name(chunk)).value_or(false);
+    };
     for (std::span<const OutputFile> left{manifest.begin() + 1, manifest.end()}; !left.empty();) {
         const auto count = std::min<std::size_t>(left.size(), chunk_entries);
-        ANEL_TRY(put_entries(anel, left.first(count)));
+        // Only a full chunk is never written again. The last one is always written, which also syncs the links.
+        const bool is_final = count < left.size() && left[count - 1].number <= earlier.newest;
+        if (!is_final || !link_chunk(left.front().number)) ANEL_TRY(put_entries(anel, left.first(count)));
         left = left.subspan(count);
     }
     return manifest.is_trimmed(1) ? put_marker(anel, manifest.first_entry()) : Result<void>{};

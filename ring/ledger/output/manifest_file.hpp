@@ -59,7 +59,8 @@ private:
 };
 
 /// Fails with `ledger_damaged` if a damaged or missing entry is followed by valid ones.
-[[nodiscard]] Result<Manifest> read_manifest(const Folder& anel);
+/// @param known  an earlier result. The chunks that it covers in full are not read again, so their damage goes unnoticed
+[[nodiscard]] Result<Manifest> read_manifest(const Folder& anel, const Manifest& known = {});
 
 /// The numbers of the output files that a manifest describes.
 struct ManifestRange {
@@ -80,8 +81,14 @@ struct ManifestRange {
 /// Writes and syncs a file's entry. All nodes derive it from the same segment header, so they write identical bytes.
 [[nodiscard]] Result<void> write_manifest_entry(const Folder& anel, const OutputFile& file);
 
-/// Writes and syncs the whole manifest for a new ledger.
-[[nodiscard]] Result<void> write_manifest(const Folder& anel, const Manifest& manifest);
+/// A stored manifest that has the same entries, up to the file `newest`.
+struct EarlierManifest {
+    Folder anel;
+    std::uint64_t newest = 0;
+};
+/// Writes and syncs the whole manifest for a new ledger. Where it can, it links the chunks of `earlier` instead.
+[[nodiscard]] Result<void> write_manifest(const Folder& anel, const Manifest& manifest,
+                                          const EarlierManifest& earlier = {});
 
 /// Deletes all chunks that precede the one containing file `removed`. If the disk is full, fails with `disk_full` and
 /// deletes nothing.

@@ -17,8 +17,9 @@ namespace anel {
 OutputReader::OutputReader(const Folders& folders, bool writable)
     : data_{folders.data}, anel_{folders.anel}, path_{folders.path}, writable_{writable} {}
 
-Result<std::optional<OutputReader>> OutputReader::open(const Folders& folders) {
+Result<std::optional<OutputReader>> OutputReader::open(const Folders& folders, const Manifest& known) {
     OutputReader output{folders, false};
+    output.manifest_ = known;
     if (!ANEL_TRY(output.open_newest())) return std::nullopt;
     return output;
 }
@@ -143,7 +144,7 @@ void OutputReader::set_manifest(Manifest manifest) {
 Result<File> OutputReader::open_output() const { return data_.open_file(output_name, writable_ ? O_RDWR : O_RDONLY); }
 
 Result<Manifest> OutputReader::stored_manifest() const {
-    auto manifest = read_manifest(anel_);
+    auto manifest = read_manifest(anel_, manifest_);
     if (!manifest && manifest.error().code == ErrorCode::ledger_damaged) manifest.error().hint = hints::salvage(path_);
     return manifest;
 }

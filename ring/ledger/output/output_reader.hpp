@@ -28,7 +28,8 @@ public:
     /// Returns nullopt if output.txt is missing.
     /// Fails with `ledger_damaged` if the manifest is damaged, or with `folder_unusable` if output.txt is not a regular
     /// file.
-    [[nodiscard]] static Result<std::optional<OutputReader>> open(const Folders& folders);
+    /// @param known  see read_manifest()
+    [[nodiscard]] static Result<std::optional<OutputReader>> open(const Folders& folders, const Manifest& known = {});
     /// Use this instead of open() when output.txt is missing. The missing file is treated as empty.
     /// Fails with `ledger_damaged` if the manifest is damaged.
     [[nodiscard]] static Result<OutputReader> open_without_newest(const Folders& folders);

@@ -200,6 +200,26 @@ BOOST_AUTO_TEST_CASE(rotated_files_waste_no_disk_space_and_keep_the_journal_smal
     BOOST_TEST(space_of(".anel/journal/1").first <= 32 * 1024);
 }
 
+BOOST_AUTO_TEST_CASE(a_known_manifest_saves_reading_old_chunks_unless_it_belongs_to_another_history) {
+    const TestFolder folder;
+    const auto ledger = must_open(options_for(folder));
+    const auto& anel = ledger->folders().anel;
+    const auto manifest_of = [](std::uint64_t newest, std::uint64_t tag) {
+        Manifest manifest;
+        for (std::uint64_t number = 2; number <= newest; ++number) manifest.push_back({.number = number, .tag = tag});
+        return manifest;
+    };
+    const auto stored = manifest_of(200, 1);
+    BOOST_REQUIRE(write_manifest(anel, stored));
+    for (const auto& known : {manifest_of(33, 1), manifest_of(34, 1), manifest_of(150, 2), manifest_of(300, 1), stored})
+        BOOST_TEST(std::ranges::equal(read_manifest(anel, known).value(), stored));
+    overwrite(folder.path() / ".anel/manifest.34", 0, "torn");
+    BOOST_TEST(!read_manifest(anel));
+    BOOST_TEST(std::ranges::equal(read_manifest(anel, manifest_of(150, 1)).value(), stored));
+    BOOST_REQUIRE(trim_manifest(anel, 70));
+    BOOST_TEST(std::ranges::equal(read_manifest(anel, stored).value(), read_manifest(anel).value()));
+}
+
 BOOST_AUTO_TEST_CASE(a_manifest_that_is_repaired_and_extended_during_a_read_is_not_reported_as_damaged) {
     const TestFolder folder;
     const auto ledger = must_open(options_for(folder));
