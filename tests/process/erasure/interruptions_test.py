@@ -44,6 +44,9 @@ class Interruptions(ReadingTest):
                 with self.subTest(calls=calls, step=step):
                     self.run_ok(*erase)
                     self.assert_gone(secret)
+                # Each turn adds a file, and each file adds steps, so without this the loop would never reach the last one.
+                for folder in self.ring.data, self.backup:
+                    run("prune", folder, "--retention-bytes", "64KiB")  # may leave a file that awaits compression
                 if first.returncode == 0:
                     self.assertGreater(step, 3)
                     break
