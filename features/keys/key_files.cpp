@@ -10,6 +10,7 @@
 
 #include "common/base/random_number.hpp"
 #include "common/files/data_folder/remove_tree.hpp"
+#include "common/files/io/env.hpp"
 #include "common/text/small_file.hpp"
 #include "ring/transport/key_pair.hpp"
 

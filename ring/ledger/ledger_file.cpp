@@ -10,6 +10,7 @@
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/data_folder/file_header.hpp"
 #include "common/files/io/durable_file.hpp"
+#include "common/files/io/env.hpp"
 
 namespace anel {
 namespace {

@@ -15,6 +15,7 @@
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/io/durable_file.hpp"
+#include "common/files/io/env.hpp"
 #include "common/files/io/file_lock.hpp"
 #include "common/files/users/permission_scope.hpp"
 #include "common/files/users/privilege.hpp"

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "common/files/io/bytes.hpp"
 #include "common/hash/crc32c.hpp"
 #include "common/hash/xxh3.hpp"
 #include "common/reading/source.hpp"
