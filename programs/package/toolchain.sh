@@ -51,6 +51,9 @@ native_compiler() {
 cross_compiler() {
     local triplet=$1 name
     compiler_for "${triplet%%-*}"
+    # conda-forge's compiler adds a run path to all that is not -static, and glibc aborts a -static-pie program that has one.
+    find "$folder/gcc-${triplet%%-*}/lib/gcc" -name specs \
+        -exec sed -i 's/%{!static:\(-rpath [^}]*\)}/%{!static:%{!static-pie:\1}}/' {} +
     for name in gcc g++; do wrap "$triplet-$name" "$compiler-$name" -idirafter "=/usr/include/$triplet"; done
     for name in ar strip; do wrap "$triplet-$name" "$compiler-$name"; done
 }
