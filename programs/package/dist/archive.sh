@@ -67,12 +67,20 @@ build_libraries() {
     done
 }
 
+# The compiler's runtime was built for a glibc that had a separate thread library, so it refers to those functions weakly.
+# A static link would leave them null. This prints the flags that ask for each of them.
+thread_functions() {
+    readelf --wide --syms "$("$triplet-g++" -print-file-name=libstdc++.a)" "$("$triplet-g++" -print-file-name=libgcc_eh.a)" |
+        awk '$5 == "WEAK" && $7 == "UND" && $8 ~ /pthread_/ { print "-Wl,--undefined=" $8 }' | sort -u | xargs
+}
+
 build_programs() {
     say "building the programs for $processor"
     "$triplet-gcc" --sysroot="$sysroot" -O2 -c "$here/lookups.c" -o "$build/lookups.o"
     # Static archives do not record their dependencies, so append those to every link line.
     quietly cmake -S "$root" --preset release -B "$build/anel" "${cross[@]}" -DANEL_TESTS=OFF -DANEL_PACKAGING=OFF \
-        -DCMAKE_EXE_LINKER_FLAGS="$link_flags $build/lookups.o" -DNATS_LIBRARY="$prefix/lib/libnats_static.a" \
+        -DCMAKE_EXE_LINKER_FLAGS="$link_flags $build/lookups.o $(thread_functions)" \
+        -DNATS_LIBRARY="$prefix/lib/libnats_static.a" \
         -DANEL_WERROR="${ANEL_WERROR:-OFF}" -DANEL_REQUIRE_FEATURES=ON -DBoost_USE_STATIC_LIBS=ON \
         -DCMAKE_CXX_STANDARD_LIBRARIES="-lsodium -lssl -lcrypto -lzstd -lz"
     rm -f "$build"/anel/bin/* # Ninja does not know that they depend on lookups.o
