@@ -34,7 +34,7 @@ STEPS = (
      [("docs/guides/disk-space.md", r"(?m)^\$ anel prune", r"$ anel reader remove $(ls /var/lib/anel/.anel/readers)\n\g<0>")]),
     ("is a gap.** Delete files with `anel prune`",
      {"the_example_reader_in_the_protocol_starts_at_the_oldest_file"},
-     [("tests/integration/docs/reading_test.py", r"rm shared_data/output.000001.txt", r"\g<0>; anel prune --retention-days 9")]),
+     [("tests/integration/docs/reading_test.py", r"rm shared_data/output.000001.txt", r"\g<0>; anel prune")]),
 )
 
 
