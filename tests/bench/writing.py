@@ -86,7 +86,7 @@ def bulk_row(name, title, at_least, **options):
 
 
 def bulk_file(place, turns, seconds):
-    """A file of 68 MB. Redis gets its commands ready-made, and each time includes the start of the client."""
+    """A file of 74 MB. Redis gets its commands ready-made, and each time includes the start of the client."""
     lines = events.events_of(place, 0, 5000 if place.quick else 100_000).splitlines()
     commands = (b"*5\r\n$4\r\nXADD\r\n$3\r\nlog\r\n$1\r\n*\r\n$1\r\nm\r\n$%d\r\n%s\r\n" % (len(line), line) for line in lines)
 
