@@ -1,6 +1,5 @@
 // Moves the tab to another node's page when its own node stops responding.
 "use strict";
-/* global linkWithToken */
 /* exported goToAnotherNode */
 
 const PROBE_MS = 500;
@@ -12,9 +11,10 @@ const PROOF_MS_MAX = 5000;
  * Works only for nodes on this machine. The port is derived from the difference between the nodes' HTTP ports. In
  * containers, all nodes use the same internal port, so the difference between their ids is used instead.
  * @param {{served_by: number, nodes: PictureNode[]} | null} picture  the last snapshot of the ring
+ * @param {(page: URL, signal: AbortSignal) => Promise<string>} linkTo  returns the link with which to open that page
  * @returns {Promise<boolean>} whether another node has answered
  */
-async function goToAnotherNode(picture) {
+async function goToAnotherNode(picture, linkTo) {
   const all = picture?.nodes.filter((node) => node.answers && node.status.http_port) ?? [];
   const own = all.find((node) => node.id === picture?.served_by);
   const isBehindProxy = location.pathname.lastIndexOf("/") > 0;
@@ -27,7 +27,7 @@ async function goToAnotherNode(picture) {
     const probe = fetch(new URL("healthz", page), { mode: "no-cors", signal: AbortSignal.timeout(PROBE_MS) });
     if (!(await probe.then(() => true, () => false))) continue;
     page.hash = "";
-    location.replace(await linkWithToken(page, AbortSignal.timeout(PROOF_MS_MAX)));
+    location.replace(await linkTo(page, AbortSignal.timeout(PROOF_MS_MAX)));
     return true;
   }
   return false;

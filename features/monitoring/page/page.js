@@ -541,7 +541,7 @@ async function fetchPicture() {
     showHealth(["bad", "unavailable"], `HTTP ${answer.status}: ${(await answer.text()).trim().replace(/\.$/, "")}.`);
   } catch (error) {
     showHealth(["bad", "unreachable"], `Cannot reach ${latest ? "node " + latest.served_by : "the node"}; still trying.`);
-    await goToAnotherNode(latest);
+    await goToAnotherNode(latest, linkWithToken);
   }
   return null;
 }

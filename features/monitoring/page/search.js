@@ -347,7 +347,7 @@ async function follow(search, count, take, finish) {
   else if (own.signal.aborted) show(`Stopped at ${percent(search)}: ${outcome}`, search.warnings.values());
   else show(`The search failed: ${outcome}`, [error.message, ...search.warnings.values()]);
   // Another node starts from the beginning, so results that are already shown must not vanish.
-  if (error instanceof Unreachable && !own.signal.aborted && at("results").children.length === 0) goToAnotherNode(ring);
+  if (error instanceof Unreachable && !own.signal.aborted && at("results").children.length === 0) goToAnotherNode(ring, linkWithToken);
   return !error;
 }
 function summary() {
