@@ -166,7 +166,7 @@ void put_histograms(Families& out, const Report& report, const ProcessInfo& proc
 
 void put_ring_counters(Families& out, const RingCounters& ring) {
     out.counter("views_total", "Number of times this node has joined a newly formed ring.", ring.views);
-    out.counter("views_unplanned_total", "Those that were not caused by a node that joined or left gracefully.",
+    out.counter("views_unplanned_total", "View changes not caused by a node that joined or left gracefully.",
                 ring.unplanned_views);
     out.counter("tokens_received_total", "Number of times this node has received the token.", ring.tokens_received);
     out.counter("rounds_decided_total", "Rounds written by this node.", ring.rounds_decided);

@@ -6,7 +6,7 @@ namespace anel::command {
 
 Command erase_command(const Run<EraseFlags>& run) {
     auto flags = std::make_shared<EraseFlags>();
-    Command command{"erase", "Erase messages for good, and keep all others provable",
+    Command command{"erase", "Erase messages permanently, and keep all others provable",
                     [flags, run] { return run(*flags); }};
     command.add("folder", &flags->folder, "The data folder, whose ring must be running", "FOLDER").required = true;
     command.add("--sequence", &flags->sequences, "Select these messages; repeatable, or separated by commas", "N|N..M");

@@ -86,7 +86,7 @@ Command reader_command() {
     command.footer =
         "Use --reader with anel read or anel watch to create a reader. SEQUENCE is the last message it has processed;\n"
         "retention keeps all later ones until the reader is removed. Removing a running reader makes it fail.\n"
-        "Each target of anel backup --update has a reader too, called its hold. Remove it if you give the backup up.\n"
+        "Each target of anel backup --update has a reader too, called its hold. Remove it when the updates end.\n"
         "Exit codes: 0 success, 1 a file cannot be read or deleted, 2 usage error, or no such reader or ledger.\n\n"
         "Example:\n"
         "  anel reader list shared_data";

@@ -89,7 +89,8 @@ Command reset_command() {
                 "FOLDER");
     command.add("--yes", &flags->yes, "Confirm the deletion; without it, nothing is changed");
     command.footer =
-        "Deletes output.txt, the rotated files and the hidden .anel folder, and nothing else. Stop all nodes first.\n"
+        "Deletes output.txt, the rotated files and Anel's hidden files, including the keys and the copies in\n"
+        ".anel.discarded and .anel.old-N. Other files are kept. Stop all nodes first.\n"
         "A folder without a ledger must be named explicitly, since its output.txt may belong to another program.\n"
         "Exit codes: 0 success, 1 --yes is missing, or a file cannot be deleted, 2 usage error, or a node is "
         "running.\n\n"
