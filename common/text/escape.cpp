@@ -157,7 +157,7 @@ std::size_t utf8_length(std::string_view text) {
     const auto at = [&](std::size_t index) -> unsigned {
         return index < text.size() ? static_cast<unsigned char>(text[index]) : 0U;
     };
-    const auto tail = [&](std::size_t index) { return (at(index) & 0xc0U) == 0x80U; };
+    const auto tail = [&](std::size_t index) { return index < text.size() && continues_character(text[index]); };
     const unsigned lead = at(0);
     if (lead < 0x80) return text.empty() ? 0 : 1;
     if (lead < 0xc2) return 0;

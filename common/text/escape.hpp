@@ -24,6 +24,10 @@ bool append_json_on_one_line(std::string& text, std::string_view json);
 /// on an escape sequence that neither function produces.
 [[nodiscard]] bool append_unescaped(std::string& raw, std::string_view text);
 
+/// Whether a byte of UTF-8 is any but the first of its character.
+[[nodiscard]] constexpr bool continues_character(char byte) {
+    return (static_cast<unsigned char>(byte) & 0xc0U) == 0x80U;
+}
 /// The length of the first UTF-8 character, or 0 if it is not well formed (table 3-7 of the Unicode standard).
 [[nodiscard]] std::size_t utf8_length(std::string_view text);
 void append_utf8(std::string& text, unsigned code_point);

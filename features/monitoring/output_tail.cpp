@@ -4,6 +4,7 @@
 #include <span>
 
 #include "common/files/io/file.hpp"
+#include "common/text/escape.hpp"
 #include "common/text/lines.hpp"
 
 namespace anel {
@@ -13,8 +14,6 @@ constexpr std::uint64_t tail_bytes_min = 16 * 1024;
 constexpr std::uint64_t tail_bytes_max = 1024 * 1024;
 constexpr std::size_t line_bytes_max = 400;
 constexpr const char* ellipsis = "\u2026";
-
-bool continues_character(char byte) { return (static_cast<unsigned char>(byte) & 0xc0U) == 0x80U; }
 
 /// Returns the complete lines in the last `bytes` of a file. The first one has an ellipsis if it may begin earlier.
 std::vector<std::string> last_lines(const File& file, std::uint64_t size, std::uint64_t bytes) {

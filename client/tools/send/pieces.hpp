@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "common/base/random_number.hpp"
+#include "common/text/escape.hpp"
 
 namespace anel::command {
 
@@ -36,7 +37,7 @@ using PieceLink = std::optional<std::uint64_t>;
 /// @param bytes_max  at least 4
 [[nodiscard]] inline std::string_view next_piece(std::string_view text, std::size_t bytes_max) {
     auto bytes = bytes_max;
-    while (bytes < text.size() && bytes + 3 > bytes_max && (text[bytes] & 0xc0) == 0x80) --bytes;
+    while (bytes < text.size() && bytes + 3 > bytes_max && continues_character(text[bytes])) --bytes;
     return text.substr(0, bytes);
 }
 
