@@ -12,13 +12,12 @@ const PROOF_MS_MAX = 5000;
  * containers, all nodes use the same internal port, so the difference between their ids is used instead.
  * @param {{served_by: number, nodes: PictureNode[]} | null} picture  the last snapshot of the ring
  * @param {(page: URL, signal: AbortSignal) => Promise<string>} linkTo  returns the link with which to open that page
- * @returns {Promise<boolean>} whether another node has answered
  */
 async function goToAnotherNode(picture, linkTo) {
   const all = picture?.nodes.filter((node) => node.answers && node.status.http_port) ?? [];
   const own = all.find((node) => node.id === picture?.served_by);
   const isBehindProxy = location.pathname.lastIndexOf("/") > 0;
-  if (!own || isBehindProxy || !["127.0.0.1", "localhost"].includes(location.hostname)) return false;
+  if (!own || isBehindProxy || !["127.0.0.1", "localhost"].includes(location.hostname)) return;
   const others = all.filter((node) => node !== own).sort((a, b) => Math.abs(a.id - own.id) - Math.abs(b.id - own.id));
   for (const node of others) {
     const distance = Number(node.status.http_port) - Number(own.status.http_port) || node.id - own.id;
@@ -28,7 +27,6 @@ async function goToAnotherNode(picture, linkTo) {
     if (!(await probe.then(() => true, () => false))) continue;
     page.hash = "";
     location.replace(await linkTo(page, AbortSignal.timeout(PROOF_MS_MAX)));
-    return true;
+    return;
   }
-  return false;
 }
