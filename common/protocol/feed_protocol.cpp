@@ -2,16 +2,13 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <array>
-
 #include "common/base/try.hpp"
 #include "common/protocol/feed_search.hpp"
+#include "common/protocol/feed_sink.hpp"
 #include "common/protocol/msgpack/field_reader.hpp"
 #include "common/protocol/msgpack/msgpack_writer.hpp"
 #include "common/protocol/msgpack/read_fields.hpp"
 #include "common/protocol/wrong_port.hpp"
-#include "common/text/escape.hpp"
 
 namespace anel {
 
@@ -83,9 +80,13 @@ Result<FeedRequest> read_read(FieldReader& reader, std::string_view kind, std::u
     const auto cursor = parse_cursor(*text);
     if (!cursor) return bad_frame(fmt::format("invalid cursor: must be {}", cursor_form));
     if (kind == "search") return ANEL_TRY(read_search(reader, *cursor, fields));
-    FeedRead read{.cursor = *cursor, .wants_rows = kind == "fetch"};
+    FeedRead read{.cursor = *cursor};
     if (!read_field(reader, read.bytes)) return reader.wrong("bytes", whole_number);
-    if (fields == 3 && !read_field(reader, read.wants_file_starts)) return reader.wrong("files", "0 or 1");
+    bool option = false;
+    if (fields == 3 && !read_field(reader, option))
+        return reader.wrong(kind == "read" ? "files" : "by_column", "0 or 1");
+    if (kind == "read") read.wants_file_starts = option;
+    else read.form = option ? BatchForm::columns : BatchForm::rows;
     return read;
 }
 
@@ -132,84 +133,16 @@ std::optional<FeedAnswer> read_reject(FieldReader& reader) {
     return error;
 }
 
-/// Writes the 96-bit form of msgpack's timestamp extension, which can represent any WallTime.
-void put_timestamp(Packer& packer, WallTime wall_us) {
-    const std::chrono::microseconds time{wall_us};
-    const auto seconds = std::chrono::floor<std::chrono::seconds>(time);
-    const std::chrono::nanoseconds fraction = time - seconds;
-    std::array<char, 12> body{};
-    for (std::size_t at = 0; at < 4; ++at) body[3 - at] = static_cast<char>(fraction.count() >> (8 * at));
-    for (std::size_t at = 0; at < 8; ++at) body[11 - at] = static_cast<char>(seconds.count() >> (8 * at));
-    packer.pack_ext(body.size(), -1).pack_ext_body(body.data(), body.size());
-}
-
-void put_sender(Packer& packer, const std::optional<ParsedMessage::ClientFields>& client) {
-    if (!client) {
-        packer.pack_nil().pack_nil().pack_nil();
-        return;
-    }
-    if (is_utf8(client->client_id)) put(packer, client->client_id);
-    else put(packer, Binary{client->client_id});
-    put(packer, client->client_sequence);
-    put(packer, Signed{client->timestamp});
-}
-
-/// Writes a row for each message. Returns false if the round's text cannot be parsed.
-bool put_rows(Packer& packer, LedgerId ledger, const RoundText& round) {
-    MessageParser parser{round, Erased::keep};  // readers refuse a gap
-    RoundCursors cursors{ledger, round.hash};
-    while (const auto* parsed = parser.next()) {
-        packer.pack_array(9);
-        put(packer, parsed->sequence);
-        put(packer, round.round);
-        put_timestamp(packer, round.wall_us);
-        if (parsed->is_erased) packer.pack_nil();
-        else put(packer, parsed->node);
-        put(packer, Binary{parsed->payload().value_or("")});
-        put(packer, cursors.text_of(parsed->sequence));
-        put_sender(packer, parsed->client);
-    }
-    return parser.is_whole();
-}
-
-/// Returns a sink with room for the batch's text, so that it is copied only once.
-ByteSink sink_for(const ReadBatch& batch) {
-    constexpr std::size_t head_bytes = 128;
-    ByteSink sink;
-    sink.bytes.reserve(std::ranges::fold_left(batch.rounds, head_bytes, [](std::size_t bytes, const RoundText& round) {
-        return bytes + head_bytes + round.text.size();
-    }));
-    return sink;
-}
-
 }  // namespace
-
-ReadResult<Bytes> encode_rows(const ReadBatch& batch) {
-    auto sink = sink_for(batch);
-    Packer packer{sink};
-    packer.pack_array(5);
-    put(packer, feed_protocol_version);
-    put(packer, "messages");
-    put(packer, to_text(batch.next));
-    put(packer, batch.end);
-    std::uint64_t rows = 0;
-    for (const auto& round : batch.rounds) rows += round.count;
-    packer.pack_array(static_cast<std::uint32_t>(rows));
-    for (auto round = batch.rounds.begin(); round != batch.rounds.end(); ++round) {
-        if (put_rows(packer, batch.next.ledger, *round)) continue;
-        if (round == batch.rounds.begin()) return tl::unexpected{not_messages(*round)};
-        const auto& intact = *std::prev(round);
-        return encode_rows({{batch.rounds.begin(), round}, {batch.next.ledger, intact.last(), intact.hash}, batch.end});
-    }
-    return std::move(sink.bytes);
-}
 
 Bytes encode(const FeedRequest& request) {
     if (const auto* read = std::get_if<FeedRead>(&request)) {
         const auto cursor = to_text(read->cursor);
-        if (read->wants_rows) return message(feed_protocol_version, "fetch", cursor, read->bytes);
-        return read->wants_file_starts ? message(feed_protocol_version, "read", cursor, read->bytes, std::uint64_t{1})
-                                       : message(feed_protocol_version, "read", cursor, read->bytes);
+        const bool is_fetch = read->form != BatchForm::text;
+        const std::string_view kind = is_fetch ? "fetch" : "read";
+        const bool has_option = is_fetch ? read->form == BatchForm::columns : read->wants_file_starts;
+        return has_option ? message(feed_protocol_version, kind, cursor, read->bytes, std::uint64_t{1})
+                          : message(feed_protocol_version, kind, cursor, read->bytes);
     }
     if (const auto* commit = std::get_if<CommitCursor>(&request)) {
         const auto done = text_if_any(commit->done);
@@ -277,8 +210,8 @@ Result<FeedRequest> decode_feed_request(BytesView frame) {
             "whole_words, unicode_words, follow, rows, where), but has {}",
             fields));
     }
-    if (kind == "fetch" && fields != 2) {
-        return bad_frame(fmt::format("fetch must have 2 fields (cursor, bytes), but has {}", fields));
+    if (kind == "fetch" && fields != 2 && fields != 3) {
+        return bad_frame(fmt::format("fetch must have 2 or 3 fields (cursor, bytes, by_column), but has {}", fields));
     }
     if (kind == "commit" && fields != 3 && fields != 4) {
         return bad_frame(

@@ -24,7 +24,10 @@ inline constexpr std::size_t filter_bytes_max = 4096;       ///< the total size 
 static_assert(2 * filter_bytes_max < feed_frame_bytes_max);
 /// The target size of a response. Messages are never split, so a response can be larger.
 inline constexpr std::uint64_t feed_answer_bytes_max = 256 * 1024;
-/// The size to which responses can grow for a distant reader that is catching up.
+/// The size to which responses grow for any reader that is catching up. Each response costs several context switches,
+/// and larger ones no longer fit in a processor's cache.
+inline constexpr std::uint64_t feed_nearby_bytes_max = 1024 * 1024;
+/// The size to which they can grow for a distant reader that is catching up.
 inline constexpr std::uint64_t feed_catch_up_bytes_max = 4 * 1024 * 1024;
 inline constexpr std::size_t feed_readers_max = 1024;  ///< waiting readers per node
 /// The maximum total size of the responses that a node has in flight. A node with little memory uses a lower limit. A
@@ -38,12 +41,14 @@ static_assert(16 * feed_answer_bytes_max <= feed_bytes_in_flight_max);
 /// a dead node.
 inline constexpr std::chrono::seconds feed_heartbeat{1};
 
+/// How a response presents a ReadBatch. A `read` gets the text, and a `fetch` gets decoded messages.
+enum class BatchForm { text, rows, columns };
 /// Asks for a ReadBatch.
 struct FeedRead {
     Cursor cursor;
     std::uint64_t bytes = 0;         ///< the requested batch size; 0 only validates the cursor and returns immediately
     bool wants_file_starts = false;  ///< requests ReadBatch::begins_file for non-empty batches
-    bool wants_rows = false;         ///< true for a `fetch` request, which returns parsed messages instead of raw text
+    BatchForm form = BatchForm::text;
     friend bool operator==(const FeedRead&, const FeedRead&) = default;
 };
 /// Asks for the Matches of the next step of a search.
@@ -63,9 +68,9 @@ using FeedAnswer = std::variant<Bounds, ReadBatch, CommittedCursor, ReadError, M
 
 [[nodiscard]] Bytes encode(const FeedRequest& request);
 [[nodiscard]] Bytes encode(const FeedAnswer& answer);
-/// Encodes the answer to `fetch`, with a row for each decoded message. If a round cannot be parsed, only the rounds
+/// Encodes the answer to a FeedRead. If the form needs decoded messages and a round cannot be parsed, only the rounds
 /// before it are encoded. Fails with `damaged` if the very first round cannot be parsed.
-[[nodiscard]] ReadResult<Bytes> encode_rows(const ReadBatch& batch);
+[[nodiscard]] ReadResult<Bytes> encode_batch(ReadBatch batch, BatchForm form);
 /// Decodes and strictly validates a request. Never throws. The error message is meant to be sent back to the reader.
 /// Fails with `malformed`, or with `unsupported` for another protocol version.
 [[nodiscard]] Result<FeedRequest> decode_feed_request(BytesView frame);

@@ -279,7 +279,7 @@ private:
 
     ReadResult<Bytes> encode_matches(const FeedSearch& search, const Matches& found) {
         count_answer(found.parts);
-        if (search.wants_rows) return encode_rows({found.parts, found.next, found.end});
+        if (search.wants_rows) return encode_batch({found.parts, found.next, found.end}, BatchForm::rows);
         return encode(FeedAnswer{found});
     }
 
@@ -318,14 +318,13 @@ private:
             if (search->follows) return follow(reader, *search);
             return encode_matches(*search, {.next = search->cursor, .end = end_});  // its step has not finished in time
         }
-        const auto& [cursor, bytes, wants_file_starts, wants_rows] = std::get<FeedRead>(reader.request);
+        const auto& [cursor, bytes, wants_file_starts, form] = std::get<FeedRead>(reader.request);
         auto batch = ANEL_TRY(read_batch(cursor, bytes));
         if (batch.rounds.empty()) ANEL_TRY(check_end_is_known(reader));
         truncate_batch(batch, bytes);
         if (!wants_file_starts) batch.begins_file.reset();
         count_answer(batch.rounds);
-        if (wants_rows) return encode_rows(batch);
-        return encode(FeedAnswer{std::move(batch)});
+        return encode_batch(std::move(batch), form);
     }
 
     /// Sends a response or a rejection, and lets the node heal any damage at the reader's cursor.

@@ -36,12 +36,13 @@ std::optional<RefusedReader> WaitingReaders::add_request(const Connection& from,
 }
 
 std::uint64_t WaitingReaders::size_for(const Connection& reader, Instant now) const {
-    constexpr std::chrono::milliseconds nearby_delay_max{5};  // such a reader gains nothing from larger responses
+    constexpr std::chrono::milliseconds nearby_delay_max{5};
     const auto last = served_.find(reader);
     if (last == served_.end() || now > last->second.at + growth_window) return limits::feed_answer_bytes_max;
     const auto& [at, allowed, sent] = last->second;
-    return std::clamp(std::max(allowed, now < at + nearby_delay_max ? 0 : 2 * sent), limits::feed_answer_bytes_max,
-                      limits::feed_catch_up_bytes_max);
+    const auto bytes_max =
+        now < at + nearby_delay_max ? limits::feed_nearby_bytes_max : limits::feed_catch_up_bytes_max;
+    return std::max({limits::feed_answer_bytes_max, allowed, std::min(2 * sent, bytes_max)});
 }
 
 bool WaitingReaders::is_folder_behind(const Waiting& reader, Instant now) const {

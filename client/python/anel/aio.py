@@ -293,6 +293,8 @@ class Reader(ReaderShell):
 
         @raise Unreadable: no node can provide the next message.
         """
+        if message := self._buffered():
+            return message
         for step in self._steps(timeout):
             if isinstance(step, Message):
                 return step
@@ -325,7 +327,7 @@ class Reader(ReaderShell):
         return self
 
     async def __anext__(self) -> Message:
-        message = await self.read()
+        message = self._buffered() or await self.read()
         if message is None:
             raise StopAsyncIteration
         return message

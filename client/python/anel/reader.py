@@ -167,6 +167,15 @@ class ReaderShell:
             self._reading.close()
             self._naming.close()
 
+    def _buffered(self) -> Message | None:
+        """Returns the next message if it is here and nothing else is due. This is much quicker than `_steps`."""
+        if self._process == _cached_process[0] and (received := self._tailer.position.received):
+            if self._name is None:
+                return received.popleft()
+            if self._name.told and monotonic() < self._pass_at:
+                return self._tailer.position.next()
+        return None
+
     def _steps(self, timeout: float | None) -> Iterator[Message | float]:
         """Performs one read. Yields each time to wait on `_descriptors`, in seconds, and finally the message, if any."""
         check_process(self._process)
@@ -248,13 +257,8 @@ class Reader(ReaderShell):
 
         @raise Unreadable: no node can deliver the next message.
         """
-        # If the message is here and nothing else is due, this is much quicker than `_steps`.
-        name = self._name
-        if self._process == _cached_process[0] and (received := self._tailer.position.received):
-            if name is None:
-                return received.popleft()
-            if name.told and monotonic() < self._pass_at:
-                return self._tailer.position.next()
+        if message := self._buffered():
+            return message
         for step in self._steps(timeout):
             if isinstance(step, Message):
                 return step
@@ -274,7 +278,7 @@ class Reader(ReaderShell):
         return False
 
     def _wait(self, seconds: float) -> None:
-        with selectors.DefaultSelector() as selector:
+        with selectors.PollSelector() as selector:
             for descriptor in self._descriptors():
                 selector.register(descriptor, selectors.EVENT_READ)
             selector.select(seconds)

@@ -9,7 +9,7 @@ import secrets
 from collections import deque
 from contextlib import suppress
 from datetime import datetime, timedelta, timezone
-from itertools import islice, repeat
+from itertools import islice
 from operator import itemgetter
 from typing import Any, Collection, Iterable, Mapping, NamedTuple, Protocol, Union
 
@@ -18,7 +18,7 @@ import msgpack
 from .adaptive_timeout import AdaptiveTimeout
 from .dialer import Dialer
 from .events import CloseLink, OpenLink, Send
-from .messages import Message
+from .messages import Message, from_columns, from_rows
 from .options import Address, Timing
 from .outcome import Unreadable
 from .wire import unpack
@@ -127,6 +127,7 @@ class Position:
         self.follow = follow
         self._is_named = is_named
         self.stop_after = _ENDLESS if follow else None  # the last sequence to return; None until a node has reported it
+        self.options = [1]  # of a `fetch`: it asks for columns, which a node of version 2.0 refuses
         self._follows = False  # the reader has reached the end of the log once
         self._start = start
         self._since: datetime | None = None
@@ -174,7 +175,7 @@ class Position:
         if self.only and self.begun:
             return [VERSION, "search", str(self._cursor), self.stop_after or _ENDLESS, *self.only.before_options,
                     int(self._follows), 1, *self.only.after_options]
-        return [VERSION, "fetch", str(self._cursor), BATCH_BYTES if self.begun else 0]
+        return [VERSION, "fetch", str(self._cursor), *([BATCH_BYTES, *self.options] if self.begun else [0])]
 
     def take(self, answer: Any) -> bool:
         """Handles the response to request().
@@ -191,13 +192,18 @@ class Position:
                 self._take_bounds(ledger, oldest, end, first)
                 return True
             case [1, "messages", str(after), int(end), list(rows), *_] if asked != "find":
-                return self._take_messages(Cursor.parse(after), end, _messages(rows))
+                return self._take_messages(Cursor.parse(after), end, from_rows(rows))
+            case [1, "columns", str(after), int(end), list(columns), *_] if asked == "fetch":
+                last = Cursor.parse(after)
+                return self._take_messages(last, end, from_columns(columns, last.sequence))
         raise ValueError("the response does not match the request")
 
     def refused(self, error: Unreadable) -> None:
         """Called with a permanent error after all nodes have failed. Raises it unless the reader can recover."""
         if error.code == "removed" and self._wants_oldest and not self._removed:
             self._removed = error
+        elif error.code == "malformed" and self.options and self.begun and not self.only:
+            self.options = []
         elif error.code == "other_ledger" and self._cursor and self._cursor.ledger and error.resume == self._cursor.sequence + 1:
             # A restore or an adoption has kept the history up to here, but the log may now end elsewhere.
             self._cursor = self._cursor._replace(ledger="")
@@ -250,27 +256,15 @@ class Position:
         return end >= after.sequence and bool(expected or self._empty_answers)
 
 
-def _messages(rows: list[Any]) -> list[Message]:
-    """Uses map() throughout, because a loop in Python would cost more than unpacking the rows."""
-    if set(map(type, rows)) - {list} or set(map(len, rows)) - {len(Message._fields)}:
-        raise ValueError("malformed row")
-    at = Message._fields.index("client_id")
-    if bytes in map(type, map(itemgetter(at), rows)):  # an id that is not UTF-8
-        for row in rows:
-            row[at] = row[at].decode(errors="surrogateescape") if isinstance(row[at], bytes) else row[at]
-    new: Any = tuple.__new__
-    return list(map(new, repeat(Message), rows))
-
-
-def _next_fetch(frame: bytes) -> list[Any] | None:
+def _next_fetch(frame: bytes, options: list[int]) -> list[Any] | None:
     """Returns the request that follows this response if the node has more messages. Only the header is unpacked."""
     header = msgpack.Unpacker(read_size=_HEADER_BYTES)
     header.feed(frame[:_HEADER_BYTES])
     with suppress(ValueError, TypeError, msgpack.UnpackException):
         header.read_array_header()
         match list(islice(header, 4)):
-            case [1, "messages", str(after), int(end)] if Cursor.parse(after).sequence < end:
-                return [VERSION, "fetch", after, BATCH_BYTES]
+            case [1, "messages" | "columns", str(after), int(end)] if Cursor.parse(after).sequence < end:
+                return [VERSION, "fetch", after, BATCH_BYTES, *options]
     return None
 
 
@@ -343,7 +337,7 @@ class Asker:
     def read_ahead(self, link: int, frame: bytes, now: float) -> None:
         """Call this before answered(), so that the node prepares the next batch while this one is being processed."""
         self._await_read_ahead(now)
-        if link == self._dialer.link and self._asked_at is not None and (request := _next_fetch(frame)):
+        if link == self._dialer.link and self._asked_at is not None and (request := self._request_after(frame)):
             self._ahead = link
             self.actions.append(Send(link, msgpack.packb(request)))
 
@@ -375,6 +369,10 @@ class Asker:
     def disconnect(self) -> None:
         """Closes all links. Any outstanding request is resent after reconnecting."""
         self._dialer.close_all()
+
+    def _request_after(self, frame: bytes) -> list[Any] | None:
+        """Returns the request that will follow this response, if its beginning shows that."""
+        return None
 
     def _await_read_ahead(self, now: float) -> None:
         """The timeout starts only when the reader needs the response, so that a slow consumer is not blamed on the node."""
@@ -454,6 +452,6 @@ class Tailer(Asker):
         """Starts at `cursor`. Must be called before the first request."""
         self._questions = self.position = Position(str(cursor), self.position.only, follow=self.position.follow)
 
-    def read_ahead(self, link: int, frame: bytes, now: float) -> None:
-        if not self.position.only and self.position.stop_after is not None:
-            super().read_ahead(link, frame, now)
+    def _request_after(self, frame: bytes) -> list[Any] | None:
+        is_fetching = not self.position.only and self.position.stop_after is not None
+        return _next_fetch(frame, self.position.options) if is_fetching else None

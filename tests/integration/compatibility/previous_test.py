@@ -4,6 +4,7 @@ import pathlib
 import subprocess
 import unittest
 
+import anel
 from tests import lint
 from tests.support.harness import BINARIES, REPOSITORY, TIMEOUT, skip_file, wait_until
 from tests.support.ring import FAST_FAILOVER, Ring, file_bytes, push_text
@@ -40,6 +41,13 @@ class Previous(unittest.TestCase):
                 ring.wait_healthy()
                 self.assertEqual(push_text(ring, 2, "after"), 3)
                 self.assertEqual(ring.output().messages, [b"before", b"during", b"after"])
+
+    def test_the_python_reader_reads_from_a_node_of_2_0(self):
+        with Ring(PROGRAMS, 1, feeds=True) as ring:
+            ring.wait_healthy()
+            self.assertEqual(push_text(ring, 0, "old"), 1)
+            with anel.Reader(ring.feed(0), follow=False) as reader:
+                self.assertEqual([message.payload for message in reader], [b"old"])
 
     def test_a_program_of_2_0_reads_a_new_folder_correctly_or_refuses_it(self):
         with Ring(BINARIES, 1) as ring:

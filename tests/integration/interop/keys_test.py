@@ -89,7 +89,7 @@ class Node(threading.Thread):
                 return "bounds", LEDGER, "classic", 1, 1, 1, 1, 0, 0
             case "fetch", cursor, 0:
                 return "messages", cursor, 1, []
-            case "fetch", cursor, _ if ":0:" in cursor:
+            case "fetch", cursor, *_ if ":0:" in cursor:
                 after = f"{LEDGER}:1:{HASH}"
                 return "messages", after, 1, [[1, 1, msgpack.Timestamp(0), 0, b"durable", after, None, None, None]]
             case "read", cursor, 0, *_:

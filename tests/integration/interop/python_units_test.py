@@ -21,6 +21,13 @@ def batch(last, *sequences, ledger=LEDGER, end=9):
     return "messages", f"{ledger}:{last}:{HASH}", end, rows
 
 
+def columns(last, counts, payloads):
+    """Each round has its count as its number."""
+    blank = [None] * len(payloads)
+    return "columns", f"{LEDGER}:{last}:{HASH}", 9, [payloads, [0] * len(payloads), blank, blank, blank, blank, counts, counts,
+                                                     [msgpack.Timestamp(count) for count in counts]]
+
+
 class Reading(unittest.TestCase):
     """What a reader makes of answers that real nodes give only in a race, or never. reader_test.py has the others."""
 
@@ -61,13 +68,29 @@ class Reading(unittest.TestCase):
     def test_a_reply_that_does_not_continue_from_the_cursor_is_rejected(self):
         for bad in (batch(6, 6), batch(4, 4), batch(6, 5), batch(5),
                     batch(7, 5, 7), batch(5, 5, ledger=HASH), batch(6, 6, 5),
-                    (*batch(5)[:3], [[5]]), extent(1), ("news",)):
+                    (*batch(5)[:3], [[5]]), extent(1), ("news",),
+                    columns(6, [1], [b"a"]), columns(5, [2], [b"a"]), columns(6, [1], [b"a", b"b"]), columns(5, [2**62], [b"a"]),
+                    (*columns(5, [1], [b"a"])[:3], [[b"a"]]), (*columns(5, [1], [b"a"])[:3], [1] * 9)):
             with self.subTest(bad):
                 self.begin()
                 self.answer(*bad)
                 self.assertIsNone(self.tailer.position.next())
                 self.assertIn("invalid feed response", self.tailer.error_text)
                 self.assertEqual(self.answer(*batch(4))[1], f"{LEDGER}:4:{HASH}")
+
+    def test_columns_give_each_message_its_sequence_and_its_round(self):
+        self.begin()
+        self.answer(*columns(7, [2, 1], [b"a", b"b", b"c"]))
+        self.assertEqual([(one.sequence, one.round, one.time.timestamp(), one.payload) for one in self.tailer.position.received],
+                         [(5, 2, 2, b"a"), (6, 2, 2, b"b"), (7, 1, 1, b"c")])
+
+    def test_the_reader_asks_for_rows_if_columns_are_refused(self):
+        self.begin()
+        self.assertEqual(self.answer("reject", "malformed", "fetch must have 2 fields", 0)[3:], [1])
+        self.assertEqual(self.answer(*batch(5, 5))[3:], [])
+        self.assertEqual(self.tailer.position.next().sequence, 5)
+        with self.assertRaisesRegex(Unreadable, "malformed"):
+            self.answer("reject", "malformed", "something else", 0)
 
     def test_the_reader_prefetches_the_next_batch_once(self):
         self.begin()

@@ -15,22 +15,24 @@ import zmq
 
 import anel
 import anel.aio
+from anel.messages import from_columns, from_rows
 from tests.support.attackers import MIB, resident
 from tests.support.load import Load, read_output
 from tests.support.process import (ANELD, BINARIES, FAST_FAILOVER, SEED, TIMEOUT, TIMEOUT_MS, Ring, check_memory, is_stopped,
                                    main, push_text, wait_until)
 from tests.support.readers import ANEL, ReaderProcess
+from tests.support.reading import FORMATS, SingleNodeRing
 from tests.support.zmtp import MORE, Raw, frame
 
 START = ":0:"  # the cursor before the first message of any ledger
 
 
-def ask_feed(ring, *fields):
-    """Sends one `read` request over a REQ socket, and returns the response."""
+def ask_feed(ring, *fields, kind="read"):
+    """Sends one request over a REQ socket, and returns the response."""
     with ring.context.socket(zmq.REQ) as reader:
         reader.linger = 0
         reader.connect(ring.feed(0))
-        reader.send(msgpack.packb([1, "read", *fields]))
+        reader.send(msgpack.packb([1, kind, *fields]))
         if not reader.poll(TIMEOUT_MS):
             raise AssertionError("the feed does not answer")
         return msgpack.unpackb(reader.recv())
@@ -213,6 +215,19 @@ class Feeds(unittest.TestCase):
                 return answer_to("127.0.0.9")[1:3] == ["reject", "too_many_readers"]
             wait_until(crowd_has_all_it_can_get, "the crowd's address is sent to another node")
             self.assertEqual(answer_to("127.0.0.1")[1], "batch")
+
+    def test_columns_have_the_same_messages_as_rows(self):
+        for output_format in FORMATS:
+            with self.subTest(output_format), SingleNodeRing(output_format) as ring:
+                ring.write([b'{"a": "\\u00e9"}', b"\xff\n", b""])
+                ring.write([b"alone"], "jos\u00e9")
+                rows = ask_feed(ring, START, 10_000, kind="fetch")
+                columns = ask_feed(ring, START, 10_000, 1, kind="fetch")
+                self.assertEqual(columns[:4], [1, "columns", rows[2], 4])
+                self.assertEqual(from_columns(columns[4], 4), from_rows(rows[4]))
+                self.assertEqual(ask_feed(ring, START, 10_000, 0, kind="fetch"), rows)
+                self.assertEqual(ask_feed(ring, START, 0, 1, kind="fetch")[4], [[]] * 9)
+                self.assertEqual(ask_feed(ring, START, 10_000, "yes", kind="fetch")[1:3], ["reject", "malformed"])
 
     def test_idle_readers_receive_heartbeats(self):
         with Ring(BINARIES, 1, feeds=True) as ring:

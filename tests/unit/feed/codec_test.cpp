@@ -24,10 +24,11 @@ const FeedAnswer some_batch = ReadBatch{{{{3}, 99, 5, {7}, 1, "abc"}}, {{0xabc},
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(a_request_round_trips) {
-    for (const FeedRequest& request : {FeedRequest{FeedRead{}}, some_read, FeedRequest{FeedRead{{}, 1, false, true}},
-                                       FeedRequest{Search{-1, 2, largest}}, FeedRequest{CommitCursor{"a"}},
-                                       FeedRequest{CommitCursor{"b", Cursor{{1}, {2}, 3}, true}},
-                                       FeedRequest{FeedRead{{{UINT64_MAX}, {largest}, UINT64_MAX}, UINT64_MAX}}}) {
+    for (const FeedRequest& request :
+         {FeedRequest{FeedRead{}}, some_read, FeedRequest{FeedRead{{}, 1, false, BatchForm::rows}},
+          FeedRequest{FeedRead{{}, 1, false, BatchForm::columns}}, FeedRequest{Search{-1, 2, largest}},
+          FeedRequest{CommitCursor{"a"}}, FeedRequest{CommitCursor{"b", Cursor{{1}, {2}, 3}, true}},
+          FeedRequest{FeedRead{{{UINT64_MAX}, {largest}, UINT64_MAX}, UINT64_MAX}}}) {
         const auto read = decode_feed_request(encode(request));
         BOOST_REQUIRE(read.has_value());
         BOOST_TEST((*read == request));
@@ -75,10 +76,12 @@ BOOST_AUTO_TEST_CASE(a_file_boundaries_request_and_its_responses_round_trip) {
 BOOST_AUTO_TEST_CASE(a_fetch_stops_before_an_unparsable_round_and_the_next_fetch_reports_it) {
     const RoundText intact{{3}, 99, 5, {7}, 1, "Container 1 \nMensagem: tea\n"};
     const RoundText damaged{{4}, 99, 6, {8}, 2, "Container 1 \nMensagem: tea\nContainer 1 \nMensagem: \\q\n"};
-    BOOST_TEST((encode_rows({{intact, damaged}, {{1}, {9}, 6}, {9}}).value() ==
-                encode_rows({{intact}, {{1}, {7}, 5}, {9}}).value()));
-    const auto refused = encode_rows({{damaged}, {{1}, {9}, 6}, {9}});
-    BOOST_TEST((!refused && refused.error() == not_messages(damaged)));
+    for (const auto form : {BatchForm::rows, BatchForm::columns}) {
+        BOOST_TEST((encode_batch({{intact, damaged}, {{1}, {9}, 6}, {9}}, form).value() ==
+                    encode_batch({{intact}, {{1}, {7}, 5}, {9}}, form).value()));
+        const auto refused = encode_batch({{damaged}, {{1}, {9}, 6}, {9}}, form);
+        BOOST_TEST((!refused && refused.error() == not_messages(damaged)));
+    }
 }
 
 BOOST_AUTO_TEST_CASE(each_error_has_a_unique_name) {

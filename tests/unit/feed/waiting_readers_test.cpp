@@ -199,14 +199,16 @@ BOOST_FIXTURE_TEST_CASE(a_search_stops_and_is_answered_at_its_deadline, WaitingR
     BOOST_TEST(!readers.take_newest_equal(running).has_value());
 }
 
-BOOST_FIXTURE_TEST_CASE(responses_grow_only_for_a_distant_prompt_reader_while_there_is_room, WaitingReadersFixture) {
+BOOST_FIXTURE_TEST_CASE(responses_grow_for_a_prompt_reader_while_there_is_room_and_most_for_a_distant_one,
+                        WaitingReadersFixture) {
     const auto kib_after = [&](int milliseconds, std::uint64_t used = 0) {
         now += std::chrono::milliseconds{milliseconds};
         in_flight[Sender::at("b")] = used;
         must_ask("a", 10, UINT64_MAX);
         return std::stoi(due(30, limits::feed_bytes_in_flight_max - used).substr(2)) / 1024;
     };
-    for (const int pause : {1, 1, 500, 500}) BOOST_TEST(kib_after(pause) == 256);
+    for (const int kib : {256, 512, 1024, 1024}) BOOST_TEST(kib_after(1) == kib);
+    for (const int pause : {500, 500}) BOOST_TEST(kib_after(pause) == 256);
     for (const int kib : {512, 1024, 2048, 4096, 4096}) BOOST_TEST(kib_after(20) == kib);
     BOOST_TEST(kib_after(500) == 256);
     BOOST_TEST(kib_after(20) == 512);
