@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <initializer_list>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/data_folder/folder_lock.hpp"
@@ -47,6 +48,14 @@ Result<void> copy_gap(const LedgerSnapshot& source, const Folders& to) {
 }
 
 }  // namespace
+
+bool is_as_private(const Folders& source, const Folders& backup) {
+    return std::ranges::all_of(std::initializer_list<const char*>{".", ledger_folder, output_name},
+                               [&](const char* name) {
+                                   const mode_t allowed = source.data.permissions_of(name);
+                                   return (backup.data.permissions_of(name) & ~(allowed | S_IRWXU)) == 0;
+                               });
+}
 
 void narrow_permissions(const Folders& original, const Folders& copy) {
     mode_t usual = original.data.permissions_of(output_name);

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 
@@ -22,9 +23,9 @@ class Staging {
 public:
     Staging(const LedgerSnapshot& source, const LedgerSnapshot& old, Folders to, const Progress& progress)
         : source_{source}, old_{old}, to_{std::move(to)}, progress_{progress} {
-        for (const auto& file : source.manifest()) {
-            if (file.number > manifest_.back().number) manifest_.push_back(file);
-        }
+        const auto files = source.manifest();
+        const auto added = std::ranges::upper_bound(files, old_file_.number, {}, &OutputFile::number);
+        manifest_ = {manifest_.entries(), {added, files.end()}};
     }
 
     /// Writes the text before the records, because appended records immediately become part of the old backup.

@@ -91,6 +91,8 @@ struct Healed {
 /// `clients` folder were lost, for example, the restored ring would accept any client.
 [[nodiscard]] Result<void> fill_empty_folders(const Folders& copy);
 
+/// Whether the backup grants no more access than the source, judging by the names that protect all other files.
+[[nodiscard]] bool is_as_private(const Folders& source, const Folders& backup);
 /// Removes any group or other permissions from the copy that the original does not grant.
 void narrow_permissions(const Folders& original, const Folders& copy);
 

@@ -1,10 +1,8 @@
 // Recognizes a backup that an update would not change, so that the update can leave all of its files in place.
 #include <fcntl.h>
-#include <sys/stat.h>
 
 #include <algorithm>
 #include <cstddef>
-#include <initializer_list>
 
 #include "features/backup/backup_steps.hpp"
 #include "features/repair/ledger_files.hpp"
@@ -28,15 +26,6 @@ Result<bool> has_same_side_files(const Folders& from, const Folders& backup, con
     if (ANEL_TRY(is_replica(from)))
         std::erase_if(wanted, [](const auto& file) { return file.first.starts_with(readers_prefix); });
     return wanted == contents.side_files && is_of_replica == contents.is_of_replica;
-}
-
-/// Whether the backup grants no more access than the source, judging by the names that protect all other files.
-bool is_as_private(const Folders& source, const Folders& backup) {
-    return std::ranges::all_of(std::initializer_list<const char*>{".", ledger_folder, output_name},
-                               [&](const char* name) {
-                                   const mode_t allowed = source.data.permissions_of(name);
-                                   return (backup.data.permissions_of(name) & ~(allowed | S_IRWXU)) == 0;
-                               });
 }
 
 /// Whether all listed files and their indexes have the right size, and no file awaits swap_in_archive().

@@ -166,7 +166,8 @@ Result<BackupReport> update(const fs::path& folder, const Folders& target, const
         auto report = renew_if_unchanged(source, old).value_or(std::nullopt);
         if (report) return std::move(*report);
     }
-    narrow_permissions(source.folders(), target);  // must happen before new text is copied
+    // New text must not become readable to others. The rest can wait for the pass after the update.
+    if (!is_as_private(source.folders(), target)) narrow_permissions(source.folders(), target);
     // The update appends to output.txt, and must not destroy text that another program added there.
     const auto wrong_end = modified_externally(
         fmt::format("{} has extra or missing text after its last round", (target.path / output_name).string()),

@@ -19,7 +19,7 @@ ReadResult<void> FolderReader::refresh(Sequence needed) {
         rounds_.reset();
         loaded_.clear();
         latest_.reset();
-        auto opened = ANEL_TRY(open_to_read(folder_, MissingOutput::refuse, known_manifest_));
+        auto opened = ANEL_TRY(open_to_read(known_));
         opened.boot = remote_boot_.value_or(opened.boot);
         opened.is_remote = is_remote();
         rounds_.emplace(std::move(opened), read_level_);

@@ -30,14 +30,14 @@ struct NameUser {
 /// thread-safe.
 class FolderReader {
 public:
-    explicit FolderReader(std::filesystem::path folder, ReadLevel read_level = ReadLevel::durable)
-        : folder_{std::move(folder)}, read_level_{read_level} {}
+    explicit FolderReader(KnownLedger ledger, ReadLevel read_level = ReadLevel::durable)
+        : known_{std::move(ledger)}, read_level_{read_level} {}
     /// Creates a reader that runs inside a node. While the segment's counters cover the last round that the node knows
     /// to be durable, newer records are merely waiting for the holder's sync. This reader does not sync them itself, so
     /// a slow disk does not block it.
     /// @param known_durable  `unknown_round` while the node has no ring; must outlive this object
-    FolderReader(std::filesystem::path folder, const std::atomic<Round>& known_durable)
-        : folder_{std::move(folder)}, read_level_{ReadLevel::durable}, known_durable_{&known_durable} {}
+    FolderReader(KnownLedger ledger, const std::atomic<Round>& known_durable)
+        : known_{std::move(ledger)}, read_level_{ReadLevel::durable}, known_durable_{&known_durable} {}
 
     /// Loads newly durable rounds. Most calls only read the segment's counters. The counters can lag, so the records
     /// are also scanned on the first call, once a second, and whenever message `needed` has not been found.
@@ -54,12 +54,10 @@ public:
     /// Refreshes and then behaves like MessageSource::commit_cursor(). This is the only call that writes to the folder.
     /// Fails with `malformed` for an invalid name, with `name_refused`, or like read().
     [[nodiscard]] ReadResult<CommittedCursor> commit_cursor(const CommitCursor& request, const NameUser& user = {});
-    /// Saves reading the older part of the manifest whenever the folder is opened. See read_manifest().
-    void assume_manifest(Manifest known) { known_manifest_ = std::move(known); }
     /// Closes all files, so that deleted ones stop using disk space. The next call reopens the folder.
     void close() { rounds_.reset(); }
     /// Whether the ring may be running on another host or VM that shares this folder with us.
-    [[nodiscard]] bool is_remote() const { return remote_boot_ || is_on_share(folder_); }
+    [[nodiscard]] bool is_remote() const { return remote_boot_ || is_on_share(known_.folder); }
 
     // The following functions require a successful refresh, and reflect the state at that time.
     [[nodiscard]] const LedgerIdentity& identity() const { return rounds_->ledger().file.identity(); }
@@ -113,10 +111,9 @@ private:
     /// Returns Bounds::count.
     [[nodiscard]] Result<std::optional<std::uint64_t>> count_without_reading(const Search& search);
 
-    std::filesystem::path folder_;
+    KnownLedger known_;
     ReadLevel read_level_;
     const std::atomic<Round>* known_durable_ = nullptr;
-    Manifest known_manifest_;
     std::optional<DurableRounds> rounds_;  ///< unset while the folder is closed
     std::optional<BootId> remote_boot_;    ///< set once another host or VM is seen writing to the folder
     Env::Time check_records_at_;

@@ -131,9 +131,9 @@ Result<Manifest> reconstruct_manifest(const Folders& folders, const SurvivingJou
         const auto& previous = known.try_emplace(*number - 1, OutputFile{.number = *number - 1}).first->second;
         ANEL_TRY(extend_back(folders, previous, file));
     }
-    Manifest manifest;
-    for (auto number = first; number <= newest; ++number) manifest.push_back(known[number]);
-    return manifest;
+    std::vector<OutputFile> files;
+    for (auto number = first; number <= newest; ++number) files.push_back(known[number]);
+    return Manifest{files};
 }
 
 Result<void> check_manifest_is_whole(const LedgerView& view, const OutputReader& output) {

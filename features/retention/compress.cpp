@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <set>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/io/durable_file.hpp"
@@ -230,10 +229,10 @@ private:
 
 /// Returns the numbers of the uncompressed rotated files, newest first. Also deletes abandoned archives, and temporary
 /// archives whose source file no longer exists, so that a frozen node cannot resurrect a file that was deleted with `rm`.
-Result<std::set<std::uint64_t, std::greater<>>> list_plain_files(const Folder& data) {
+Result<FileNumbers> list_plain_files(const Folder& data) {
     const auto names = ANEL_TRY(data.names());
     if (std::ranges::any_of(names, is_hidden_name)) remove_abandoned(data, "archive");
-    std::set<std::uint64_t, std::greater<>> plain;
+    FileNumbers plain;
     for (const auto& name : names) {
         const auto number = rotated_number(name);
         if (number > 0U && name == rotated_name(*number)) plain.insert(*number);
@@ -249,20 +248,23 @@ Result<std::set<std::uint64_t, std::greater<>>> list_plain_files(const Folder& d
 
 }  // namespace
 
-Result<CompressReport> compress_rotated(const std::filesystem::path& folder, Backoff& backoff,
+Result<CompressReport> compress_rotated(const KnownLedger& known, Backoff& backoff,
                                         const std::function<bool()>& should_continue, RemovedFiles* removed,
-                                        const Manifest& known) {
-    const auto folders = ANEL_TRY(open_folder_to_read(folder));
-    const auto plain = ANEL_TRY(list_plain_files(folders.data));
+                                        const FileNumbers* expected) {
+    const auto folders = ANEL_TRY(open_folder_to_read(known.folder));
+    // An attempt may have failed because an abandoned archive takes up the space.
+    const bool lists = expected == nullptr || known.manifest.is_sweep_due() || !backoff.empty();
+    const auto plain = lists ? ANEL_TRY(list_plain_files(folders.data)) : *expected;
     std::erase_if(backoff, [&](const auto& one) { return !plain.contains(one.first) || one.second <= env().now(); });
     CompressReport report;
     if (plain.size() == backoff.size()) return report;
-    const auto ledger = ANEL_TRY(open_to_read(folder, MissingOutput::refuse, known));
+    const auto ledger = ANEL_TRY(open_to_read(known));
     const auto& manifest = ledger.output.manifest();
     bool waits_for_others = true;
     for (const auto number : plain) {
-        const bool is_due = number < manifest.back().number && !ANEL_TRY(ledger.output.is_expired(number)) &&
-                            ledger.mark && ledger.mark->segment.value >= manifest.after(number).segment;
+        const bool is_due = number < manifest.back().number && ledger.mark &&
+                            ledger.mark->segment.value >= manifest.after(number).segment &&
+                            !ANEL_TRY(ledger.output.is_expired(number));
         if (!is_due || backoff.contains(number) || !should_continue()) continue;
         const auto begun = env().now();
         const auto done = Compression{ledger, number, should_continue, removed}.run(waits_for_others);

@@ -2,14 +2,14 @@
 // retention and readers, and each may freeze or die at any point (docs/internals/decisions/0045).
 #pragma once
 
-#include <filesystem>
 #include <functional>
 #include <map>
 #include <vector>
 
 #include "common/files/io/folder.hpp"
+#include "features/retention/inventory.hpp"
 #include "features/retention/removed_files.hpp"
-#include "ring/ledger/output/manifest_file.hpp"
+#include "ring/ledger/opened_ledger.hpp"
 
 namespace anel {
 
@@ -27,10 +27,9 @@ struct CompressReport {
 /// @param backoff  the retry times of files that have failed. Pass the same map to every call.
 /// @param should_continue  called every few milliseconds; return false to cancel and leave the file unchanged
 /// @param removed  if set, tracks the plain files that are deleted
-/// @param known  see read_manifest()
+/// @param expected  if set, the numbers of the uncompressed files. This saves listing the folder until a sweep is due
 [[nodiscard]] Result<CompressReport> compress_rotated(
-    const std::filesystem::path& folder, Backoff& backoff,
-    const std::function<bool()>& should_continue = [] { return true; }, RemovedFiles* removed = nullptr,
-    const Manifest& known = {});
+    const KnownLedger& known, Backoff& backoff, const std::function<bool()>& should_continue = [] { return true; },
+    RemovedFiles* removed = nullptr, const FileNumbers* expected = nullptr);
 
 }  // namespace anel

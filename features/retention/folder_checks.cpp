@@ -19,7 +19,7 @@ bool is_signer(const ReaderName& reader) { return reader.name.starts_with(signer
 void FolderChecks::run(const std::vector<ReaderName>& readers, Sequence damaged) {
     if (damaged.value != 0 && damage_.size() < damaged_messages_max) damage_.try_emplace(damaged);
     if (damage_.empty() && std::ranges::none_of(readers, is_signer)) return warnings_.clear();
-    FolderReader messages{folder_};
+    FolderReader messages{ledger_};
     if (!messages.refresh()) return;
 
     const auto before = std::exchange(behind_, {});

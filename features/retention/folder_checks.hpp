@@ -1,7 +1,6 @@
 // Detects stalled signers, and checks whether messages that were reported as damaged are still unreadable.
 #pragma once
 
-#include <filesystem>
 #include <map>
 #include <set>
 #include <string>
@@ -10,12 +9,14 @@
 
 #include "common/reading/source.hpp"
 #include "features/reading/reader_names.hpp"
+#include "ring/ledger/opened_ledger.hpp"
 
 namespace anel {
 
 class FolderChecks {
 public:
-    explicit FolderChecks(std::filesystem::path folder) : folder_{std::move(folder)} {}
+    /// @param ledger  must outlive this object
+    explicit FolderChecks(const KnownLedger& ledger) : ledger_{ledger} {}
 
     /// Call this every few seconds. A signer is considered stalled if it had messages to sign at the last call and has
     /// not advanced since. Signers are readers whose names start with "signer".
@@ -26,7 +27,7 @@ public:
     [[nodiscard]] const std::vector<std::string>& warnings() const { return warnings_; }
 
 private:
-    std::filesystem::path folder_;
+    const KnownLedger& ledger_;
     std::vector<std::string> warnings_;
     std::set<std::pair<std::string, Sequence>> behind_;  ///< the names and cursors of the signers that were behind
     std::map<Sequence, std::string> damage_;             ///< the read error of each damaged message

@@ -11,23 +11,20 @@
 namespace anel {
 
 Result<void> Inventory::list(const Folders& folders) {
-    std::vector<Entry> listed(range_.newest + 1 - std::min(range_.first, range_.newest));
+    std::vector<Entry> listed(range_.newest + 1 - std::min(range_.first, range_.newest), Entry{.index = 0});
     const auto note = [&](std::optional<std::uint64_t> Entry::* part, std::uint64_t number) {
         if (number >= range_.first && number <= range_.newest) listed[number - range_.first].*part = 0;
     };
     for (const auto& name : ANEL_TRY(folders.data.names()))
         note(name.ends_with(".zst") ? &Entry::archive : &Entry::plain, rotated_number(name).value_or(0));
-    for (const auto number : ANEL_TRY(list_indexed(folders))) note(&Entry::index, number);
     for (const auto number : ANEL_TRY(list_word_indexes(folders))) note(&Entry::words, number);
-    for (auto number = range_.first; const auto& entry : listed) {
-        if (entry.index) growing_ = number;
-        record(number++, entry);
-    }
+    for (auto number = range_.first; const auto& entry : listed) record(number++, entry);
+    for (growing_ = range_.newest; growing_ > range_.first && !folders.data.find(index_name(growing_));) --growing_;
     return {};
 }
 
-Result<void> Inventory::update(const Folders& folders, bool needs_sizes) {
-    range_ = ANEL_TRY(read_manifest_range(folders.anel));
+Result<void> Inventory::update(const Folders& folders, const Manifest& known, bool needs_sizes) {
+    range_ = ANEL_TRY(read_manifest_range(folders.anel, known));
     if (needs_sizes && !std::exchange(has_sizes_, true)) growing_ = 0;
     else if (!has_sizes_ && growing_ == 0) ANEL_TRY(list(folders));
     // Go from newest to oldest, so that an index is measured after we have seen whether a newer one exists.
@@ -59,20 +56,21 @@ void Inventory::record(std::uint64_t number, const Entry& now) {
     if (now == Entry{}) entries_.erase(number);
     if (now == before) return;
     bytes_ = bytes_ - before.bytes() + now.bytes();
+    if (now.plain || now.archive || now == Entry{}) textless_.erase(number);
+    else textless_.insert(number);
     if (now.plain) plain_.insert(number);
     else plain_.erase(number);
     if (now.words ? !now.archive : now.archive && !now.plain) unindexed_.insert(number);
 }
 
 std::uint64_t Inventory::find_missing(const Folders& folders) {
-    const auto has_text = [](const auto& one) { return one.second.plain || one.second.archive; };
-    const auto is_retained = [&](const auto& one) { return has_text(one) && one.second.index; };
+    const auto is_retained = [&](const auto& one) { return !textless_.contains(one.first) && one.second.index; };
     for (std::pair<std::uint64_t, std::uint64_t> examined;;) {
         const auto older = std::ranges::find_if(entries_, is_retained);
-        const auto missing = std::find_if_not(older, entries_.end(), has_text);
-        if (missing == entries_.end() || missing->first >= range_.newest) return 0;
+        const auto missing = older == entries_.end() ? textless_.end() : textless_.upper_bound(older->first);
+        if (missing == textless_.end() || *missing >= range_.newest) return 0;
         // Both entries may be out of date. Files are deleted oldest first, so examine the older one last.
-        const std::pair found{older->first, missing->first};
+        const std::pair found{older->first, *missing};
         if (std::exchange(examined, found) == found) return found.second;
         examine(folders, found.second);
         examine(folders, found.first);

@@ -32,7 +32,7 @@ class Inventory {
 public:
     /// Examines the files at both ends. The others are only listed, once, until a call `needs_sizes`.
     /// Fails like read_manifest_range().
-    [[nodiscard]] Result<void> update(const Folders& folders, bool needs_sizes);
+    [[nodiscard]] Result<void> update(const Folders& folders, const Manifest& known, bool needs_sizes);
     /// Examines one file again.
     void examine(const Folders& folders, std::uint64_t number);
     /// Examines the next `count` files, from newest to oldest and then starting over. Returns their numbers.
@@ -56,17 +56,18 @@ public:
 private:
     /// The sizes of the files that belong to one output file, in whole blocks. A size is unset if the file is missing.
     struct Entry {
-        std::optional<std::uint64_t> plain;
-        std::optional<std::uint64_t> archive;
-        std::optional<std::uint64_t> index;
-        std::optional<std::uint64_t> words;
+        std::optional<std::uint64_t> plain{};
+        std::optional<std::uint64_t> archive{};
+        std::optional<std::uint64_t> index{};
+        std::optional<std::uint64_t> words{};
         friend bool operator==(const Entry&, const Entry&) = default;
         [[nodiscard]] std::uint64_t bytes() const {
             return plain.value_or(archive.value_or(0)) + index.value_or(0) + words.value_or(0);
         }
     };
 
-    /// Records all files that exist, with the size 0.
+    /// Records all files that exist, with the size 0. The round indexes are taken for granted, because every use of them
+    /// examines the file first.
     [[nodiscard]] Result<void> list(const Folders& folders);
     void record(std::uint64_t number, const Entry& now);
 
@@ -77,6 +78,7 @@ private:
     std::uint64_t growing_ = 0;
     std::uint64_t reviewed_ = 0;  ///< the file that review_next() examined last
     std::uint64_t bytes_ = 0;
+    std::set<std::uint64_t> textless_;  ///< the entries that have only indexes
     FileNumbers plain_;
     FileNumbers unindexed_;
 };

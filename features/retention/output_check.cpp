@@ -23,17 +23,17 @@ Result<std::optional<IndexEntry>> first_changed(DurableRounds& rounds, Round fro
 
 }  // namespace
 
-std::string OutputCheck::run(const Manifest& known) {
-    const auto changed_at = change_time(Folder::open(folder_).value_or(Folder{}), output_name);
+std::string OutputCheck::run() {
+    const auto changed_at = change_time(Folder::open(ledger_.folder).value_or(Folder{}), output_name);
     if (!gate_.opens(changed_at, std::chrono::steady_clock::now()) && fault_.empty()) return {};
-    auto fault = find_fault(known);
+    auto fault = find_fault();
     // Other errors are not about output.txt, and the node or its readers report them.
     if (!fault) fault = fault.error().code == ErrorCode::modified_externally ? fault.error().message() : "";
     return std::exchange(fault_, *fault) == *fault ? fault_ : "";
 }
 
-Result<std::string> OutputCheck::find_fault(const Manifest& known) {
-    DurableRounds rounds{ANEL_TRY(open_to_read(folder_, MissingOutput::refuse, known))};
+Result<std::string> OutputCheck::find_fault() {
+    DurableRounds rounds{ANEL_TRY(open_to_read(ledger_))};
     const auto& output = rounds.output();
     ANEL_TRY(check_files(rounds.ledger().folders, rounds.ledger().file, output));
     ANEL_TRY(rounds.refresh(Evidence::counters));
@@ -48,7 +48,7 @@ Result<std::string> OutputCheck::find_fault(const Manifest& known) {
     }
     if (!changed_) return std::string{};
     return fmt::format("another program has changed or truncated {} at sequence {}: run anel verify {}",
-                       output.name_of(rounds.file_of(changed_->round)), changed_->first.value, folder_.string());
+                       output.name_of(rounds.file_of(changed_->round)), changed_->first.value, ledger_.folder.string());
 }
 
 }  // namespace anel

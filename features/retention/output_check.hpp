@@ -1,13 +1,12 @@
 // Notices within seconds if another program has deleted or replaced output.txt, or has changed its last 64 KiB.
 #pragma once
 
-#include <filesystem>
 #include <optional>
 #include <string>
-#include <utility>
 
 #include "features/retention/change_gate.hpp"
 #include "ring/ledger/index/round_index.hpp"
+#include "ring/ledger/opened_ledger.hpp"
 
 namespace anel {
 
@@ -15,18 +14,18 @@ namespace anel {
 /// is reported.
 class OutputCheck {
 public:
-    explicit OutputCheck(std::filesystem::path folder) : folder_{std::move(folder)} {}
+    /// @param ledger  must outlive this object
+    explicit OutputCheck(const KnownLedger& ledger) : ledger_{ledger} {}
 
     /// Call this about once a second. It reads the ledger only if output.txt has changed, or has a fault.
-    /// @param known  see read_manifest()
     /// @return a warning with a suggested fix, or an empty string
-    [[nodiscard]] std::string run(const Manifest& known);
+    [[nodiscard]] std::string run();
 
 private:
     /// Returns the fault, or an empty string if there is none.
-    [[nodiscard]] Result<std::string> find_fault(const Manifest& known);
+    [[nodiscard]] Result<std::string> find_fault();
 
-    std::filesystem::path folder_;
+    const KnownLedger& ledger_;
     ChangeGate<std::int64_t> gate_;
     std::optional<IndexEntry> changed_;  ///< a round with wrong text, which may no longer be near the end
     std::string fault_;                  ///< what the last run found

@@ -4,7 +4,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <flat_map>
 #include <map>
+#include <ranges>
 
 #include "features/reading/folder_reader.hpp"
 #include "features/retention/disk_space.hpp"
@@ -160,13 +162,21 @@ private:
         return Rotated{text + index + words, waits ? text - std::min(text, archive.value_or(0)) : 0, true};
     }
 
-    /// Sets `retained_bytes` and `compressible_`, and returns the files by number.
-    Result<std::map<std::uint64_t, Rotated>> measure() {
-        const std::uint64_t newest = manifest_.back().number;
+    /// Returns the numbers of the files that may exist, in ascending order.
+    Result<std::vector<std::uint64_t>> candidates() const {
+        if (!options_.sweeps)
+            return {manifest_ | std::views::transform(&OutputFile::number) | std::ranges::to<std::vector>()};
         auto numbers = ANEL_TRY(list_indexed(folders_));
         const auto names = ANEL_TRY(folders_.data.names());
         for (const auto& name : names) numbers.push_back(rotated_number(name).value_or(0));
         std::ranges::sort(numbers);
+        return numbers;
+    }
+
+    /// Sets `retained_bytes` and `compressible_`, and returns the files by number.
+    Result<std::map<std::uint64_t, Rotated>> measure() {
+        const std::uint64_t newest = manifest_.back().number;
+        const auto numbers = ANEL_TRY(candidates());
         std::map<std::uint64_t, Rotated> rotated;
         for (const auto number : numbers) {
             if (number == 0 || number >= newest || rotated.contains(number)) continue;
@@ -250,15 +260,20 @@ private:
 
 std::uint64_t count_old_files(const Manifest& manifest, std::uint64_t days, WallTime now_us) {
     constexpr auto day_us = static_cast<WallTime>(seconds_of_day) * 1'000'000;
+    const auto age_min = static_cast<WallTime>(days) * day_us;
+    // No age exceeds the difference of the times, so this usually saves all the work in a young ledger.
+    const auto may_be_old = [&](const OutputFile& file) { return file.begun_us <= now_us - age_min; };
+    if (days == 0 || std::ranges::none_of(manifest.entries(), may_be_old)) return 0;
     // Maps the start times of later files to their ages. An earlier time is kept only if its age is greater, so the
-    // nearest later time is always the best next step.
-    std::map<WallTime, WallTime> ages{{now_us, 0}};
-    for (auto next = manifest.end() - 1; next != manifest.begin() && days != 0; --next) {
-        const auto later = ages.lower_bound(next->begun_us);
-        if (later == ages.end()) continue;
+    // nearest later time is always the best next step. The order is descending, so a new time usually goes to the end.
+    std::flat_map<WallTime, WallTime, std::greater<>> ages{{now_us, 0}};
+    for (auto next = manifest.end() - 1; next != manifest.begin(); --next) {
+        const auto earlier = ages.upper_bound(next->begun_us);
+        if (earlier == ages.begin()) continue;
+        const auto later = earlier - 1;
         const WallTime age = later->second + std::min(later->first - next->begun_us, day_us);
-        if (age >= static_cast<WallTime>(days) * day_us) return next->number - 1;
-        while (later != ages.begin() && std::prev(later)->second <= age) ages.erase(std::prev(later));
+        if (age >= age_min) return next->number - 1;
+        ages.erase(earlier, std::find_if(earlier, ages.end(), [&](const auto& one) { return one.second > age; }));
         ages.emplace(next->begun_us, age);
     }
     return 0;
@@ -298,11 +313,11 @@ Result<void> allow_removal(const Folders& folders, std::uint64_t file, std::uint
     return put_marker(folders, Marker::may_remove, permission_text(file, limit));
 }
 
-Result<PruneReport> prune(const std::filesystem::path& folder, const PruneOptions& options) {
-    const auto ledger = ANEL_TRY(open_to_read(folder));
+Result<PruneReport> prune(const KnownLedger& known, const PruneOptions& options) {
+    const auto ledger = ANEL_TRY(open_to_read(known));
     auto report = Pruner{ledger, ANEL_TRY(read_settings(ledger.folders)), options}.run();
     if (!report || options.dry_run) return report;
-    auto trimmed = trim_last_entries(ledger.folders);
+    auto trimmed = options.sweeps ? trim_last_entries(ledger.folders) : Result<void>{};
     if (!trimmed && trimmed.error().code != ErrorCode::disk_full) return forward_error(trimmed);
     if (!report->removed.empty() && ledger.file.identity().adopted_bytes > 0)
         ANEL_TRY(clear_old_ledgers(ledger.folders, report->removed.back().number));

@@ -12,7 +12,7 @@
 
 #include "features/reading/reader_names.hpp"
 #include "features/retention/removed_files.hpp"
-#include "ring/ledger/output/manifest_file.hpp"
+#include "ring/ledger/opened_ledger.hpp"
 #include "ring/ledger/output_settings.hpp"
 
 namespace anel {
@@ -25,6 +25,7 @@ struct PruneOptions {
     /// Set this to false if the output is known to be within the size limit. Files that are within the age limit are then
     /// not measured, so `retained_bytes` is too low.
     bool needs_total = true;
+    bool sweeps = true;  ///< also lists the folders, to delete what remains of files that were pruned earlier
     /// If this callback is set, large files are freed in small steps, because freeing blocks stalls all syncs on the
     /// disk. The callback runs between steps and should sleep for about 10 ms. If it returns false, the rest of the
     /// file is freed at once and pruning stops.
@@ -77,7 +78,7 @@ struct PruneReport {
 /// written. To override this rule, call allow_removal() or pass explicit limits in `options`.
 ///
 /// Returns any error from open_to_read() or read_settings(). Can also fail with `io_failed` or `sync_failed`.
-[[nodiscard]] Result<PruneReport> prune(const std::filesystem::path& folder, const PruneOptions& options);
+[[nodiscard]] Result<PruneReport> prune(const KnownLedger& known, const PruneOptions& options);
 
 /// Returns the slowest of the readers that still need something from before this file.
 [[nodiscard]] std::optional<ReaderName> slowest_before(const std::vector<ReaderName>& readers, const OutputFile& file);

@@ -30,6 +30,8 @@ constexpr auto check_every = 5s;
 /// The pace of the background pass over the old files. At this pace, a year of daily files takes three minutes.
 constexpr auto review_every = 2s;
 constexpr std::uint64_t files_per_review = 4;
+/// In between, nothing in a node reads the manifest's old chunks, so this is when it notices damage to them.
+constexpr auto reread_manifest_every = 5min;
 /// A grace period before we warn about deleted files that are still open. Nodes close such files within a second.
 constexpr auto closed_within = 5s;
 constexpr std::string_view held_back = "retention is held back: ";
@@ -42,8 +44,8 @@ std::vector<std::int64_t> times_of(const Folders& folders) {
 
 }  // namespace
 
-RetentionThread::RetentionThread(std::filesystem::path folder, CheckSettings check_settings)
-    : folder_{std::move(folder)}, check_settings_{std::move(check_settings)}, checks_{folder_} {
+RetentionThread::RetentionThread(KnownLedger ledger, CheckSettings check_settings)
+    : ledger_{std::move(ledger)}, check_settings_{std::move(check_settings)} {
     // Load the settings now, so that the first status includes them. The first scan reports any error.
     if (ScanResult result; inspect(result)) publish(std::move(result));
     thread_ = std::jthread{std::bind_front(&RetentionThread::run, this)};
@@ -73,7 +75,7 @@ bool RetentionThread::sleep_unless_stopped(std::chrono::milliseconds time, const
 
 void RetentionThread::scan_if_due(const std::stop_token& stop) {
     // Check the output's size between regular scans, because it can grow by hundreds of megabytes in that time.
-    const auto output = find_file((folder_ / "output.txt")).value_or(FileStatus{});
+    const auto output = find_file((ledger_.folder / "output.txt")).value_or(FileStatus{});
     const auto limit = settings_.retention.bytes;
     const bool has_grown =
         output.inode != output_.inode || output.bytes < output_.bytes || output.bytes - output_.bytes > limit / 32;
@@ -95,7 +97,7 @@ void RetentionThread::scan_if_due(const std::stop_token& stop) {
 }
 
 Result<void> RetentionThread::inspect(ScanResult& result) {
-    auto folders = ANEL_TRY(open_folder_to_read(folder_));
+    auto folders = ANEL_TRY(open_folder_to_read(ledger_.folder));
     result.disk = disk_space_at(folders.data);
     if (!ANEL_TRY(open_inner_folders(folders))) return {};
     const auto wall_time = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
@@ -114,7 +116,7 @@ Result<void> RetentionThread::inspect(ScanResult& result) {
                   [&](const auto& one) { return !compresses || !folders.data.find(rotated_name(one.first)); });
 
     if (Clock::now() >= check_output_at_) {
-        output_fault_ = output_check_.run(manifest_);
+        output_fault_ = output_check_.run();
         check_output_at_ = Clock::now() + wakeup_interval_max * 9 / 10;
     }
 
@@ -128,11 +130,11 @@ Result<void> RetentionThread::inspect(ScanResult& result) {
     if (const auto missing = inventory_.find_missing(folders); missing != 0) {
         result.warnings.push_back(
             fmt::format("{} is missing, although older and newer files exist: run anel repair {} --from BACKUP",
-                        rotated_name(missing), folder_.string()));
+                        rotated_name(missing), ledger_.folder.string()));
     }
     if (const auto missing = inventory_.find_missing_oldest(folders); missing != 0)
         result.warnings.push_back(
-            fmt::format("{}{}: {}", rotated_name(missing), missing_oldest, missing_oldest_hint(folder_)));
+            fmt::format("{}{}: {}", rotated_name(missing), missing_oldest, missing_oldest_hint(ledger_.folder)));
     if (result.upload_age && folders.anel.find("offsite-damaged"))
         result.warnings.emplace_back(
             "the off-site repository has failed its check, so it may not be restorable: run restic check");
@@ -146,30 +148,37 @@ Result<void> RetentionThread::inspect(ScanResult& result) {
             fmt::format("a program is holding deleted files of {} open, and they use more than half of the retention "
                         "limit: find the "
                         "program with lsof +L1, and stop it",
-                        folder_.string()));
+                        ledger_.folder.string()));
     }
     if (result.disk.is_low()) {
         result.warnings.push_back(fmt::format(
             "the disk of {} has less than {} MiB left: free some space, or limit the output with anel settings",
-            folder_.string(), (result.disk.reserve() + (1U << 20U) - 1) >> 20U));
+            ledger_.folder.string(), (result.disk.reserve() + (1U << 20U) - 1) >> 20U));
     }
     return {};
 }
 
+Result<void> RetentionThread::update_manifest() {
+    const bool rereads = Clock::now() >= manifest_read_at_ + reread_manifest_every;
+    if (!rereads && ledger_.manifest.back().number == inventory_.range().newest) return {};
+    const auto known = rereads ? KnownLedger{ledger_.folder} : ledger_;
+    ledger_.manifest = ANEL_TRY(open_to_read(known, MissingOutput::allow)).output.manifest();
+    if (rereads) manifest_read_at_ = Clock::now();
+    old_files_ = {};
+    return {};
+}
+
 Result<void> RetentionThread::update_inventory() {
-    auto folders = ANEL_TRY(open_folder_to_read(folder_));
+    auto folders = ANEL_TRY(open_folder_to_read(ledger_.folder));
     if (!ANEL_TRY(open_inner_folders(folders))) return {};
     const bool needs_sizes = settings_.retention.bytes != 0;
     if (inventory_gate_.opens({times_, needs_sizes}, Clock::now())) {
-        if (auto updated = inventory_.update(folders, needs_sizes); !updated) {
+        if (auto updated = inventory_.update(folders, ledger_.manifest, needs_sizes); !updated) {
             inventory_gate_.reopen();
             return updated;
         }
     }
-    if (manifest_.back().number != inventory_.range().newest) {
-        manifest_ = ANEL_TRY(open_to_read(folder_, MissingOutput::allow, manifest_)).output.manifest();
-        old_files_ = {};
-    }
+    ANEL_TRY(update_manifest());
     if (Clock::now() < review_at_) return {};
     review_at_ = Clock::now() + review_every;
     indexer_.add(inventory_.review_next(folders, files_per_review));
@@ -178,7 +187,7 @@ Result<void> RetentionThread::update_inventory() {
 
 void RetentionThread::examine(const FileNumbers& numbers) {
     if (numbers.empty()) return;
-    const auto folders = open_folder_to_read(folder_);
+    const auto folders = open_folder_to_read(ledger_.folder);
     if (!folders) return;  // the next scan reports the error
     for (const auto number : numbers) inventory_.examine(*folders, number);
 }
@@ -191,9 +200,10 @@ Result<PruneReport> RetentionThread::scan(ScanResult& result, const std::stop_to
                              return sleep_unless_stopped(10ms, stop);
                          }};
     options.removed = &removed_;
+    options.sweeps = ledger_.manifest.is_sweep_due();
     for (const auto& [file, why] : not_compressed_) options.not_compressible.insert(file);
     if (prune_gate_.opens(prune_inputs(result, options), Clock::now())) {
-        pruned_ = ANEL_TRY(prune(folder_, options));
+        pruned_ = ANEL_TRY(prune(ledger_, options));
         for (const auto& file : pruned_.removed) {
             log_info("retention has removed {}, up to sequence {}", rotated_name(file.number), file.last.value);
         }
@@ -214,9 +224,9 @@ RetentionThread::PruneInputs RetentionThread::prune_inputs(const ScanResult& res
                        inventory_.oldest()};
     if (is_near_limit(block_bytes)) inputs.output_bytes = output_.bytes;
     if (is_near_limit(block_bytes) || pruned_.obstacle != PruneReport::Obstacle::none) inputs.times = times_;
-    if (const auto slowest = slowest_before(result.readers, manifest_.back())) {
-        const auto& file = slowest->is_hold() ? manifest_.with_round(slowest->round.next())
-                                              : manifest_.with_sequence(slowest->committed_to.next());
+    if (const auto slowest = slowest_before(result.readers, ledger_.manifest.back())) {
+        const auto& file = slowest->is_hold() ? ledger_.manifest.with_round(slowest->round.next())
+                                              : ledger_.manifest.with_sequence(slowest->committed_to.next());
         inputs.slowest_file = file.number;
         inputs.slowest = slowest->name;
     }
@@ -231,7 +241,9 @@ bool RetentionThread::is_near_limit(std::uint64_t bytes) const {
 std::uint64_t RetentionThread::old_files_at(WallTime now_us) {
     constexpr WallTime ahead_us = 60'000'000;
     if (now_us < old_files_.from_us || now_us >= old_files_.until_us) {
-        const auto count_at = [&](WallTime time) { return count_old_files(manifest_, settings_.retention.days, time); };
+        const auto count_at = [&](WallTime time) {
+            return count_old_files(ledger_.manifest, settings_.retention.days, time);
+        };
         const auto count = count_at(now_us);
         old_files_ = {count, now_us, count_at(now_us + ahead_us) == count ? now_us + ahead_us : now_us};
     }
@@ -259,7 +271,7 @@ void RetentionThread::make_word_indexes(const std::stop_token& stop) {
         return !stop.stop_requested();
     };
     indexer_.add(inventory_.take_unindexed());
-    examine(indexer_.run(inventory_.range().first, manifest_, should_continue));
+    examine(indexer_.run(inventory_.range().first, should_continue));
 }
 
 void RetentionThread::make_archives(const std::stop_token& stop) {
@@ -270,7 +282,7 @@ void RetentionThread::make_archives(const std::stop_token& stop) {
         scan_if_due(stop);
         return !stop.stop_requested() && settings_.compress != Compress::off;
     };
-    const auto report = compress_rotated(folder_, backoff_, should_continue, &removed_, manifest_);
+    const auto report = compress_rotated(ledger_, backoff_, should_continue, &removed_, &inventory_.plain());
     examine(FileNumbers{inventory_.plain()});  // pass a copy, because this changes the set
     compress_error_ = report ? "" : "cannot compress files: " + report.error().message();
     if (!report) return;

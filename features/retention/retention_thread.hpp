@@ -7,7 +7,6 @@
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
-#include <filesystem>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -46,7 +45,7 @@ public:
     /// Returns the node's warnings about the ledger's settings. It is also called from the retention thread.
     using CheckSettings = std::function<std::vector<std::string>(const OutputSettings&)>;
 
-    RetentionThread(std::filesystem::path folder, CheckSettings check_settings);
+    RetentionThread(KnownLedger ledger, CheckSettings check_settings);
 
     // These functions are thread-safe.
     [[nodiscard]] ScanResult last_scan() const;
@@ -87,13 +86,14 @@ private:
     [[nodiscard]] Result<void> inspect(ScanResult& result);
     /// Updates the inventory, and continues the background pass over the old files.
     [[nodiscard]] Result<void> update_inventory();
+    [[nodiscard]] Result<void> update_manifest();
     /// Updates the inventory for files that may have been compressed or indexed.
     void examine(const FileNumbers& numbers);
     [[nodiscard]] Result<PruneReport> scan(ScanResult& result, const std::stop_token& stop);
     [[nodiscard]] PruneInputs prune_inputs(const ScanResult& result, const PruneOptions& options);
     /// Whether the total output would exceed the retention limit if output.txt grew by `bytes`.
     [[nodiscard]] bool is_near_limit(std::uint64_t bytes) const;
-    /// Returns count_old_files() for `manifest_`. The result is cached, because it is too slow to compute every second.
+    /// Returns count_old_files() for the manifest. The result is cached, because it is too slow to compute every second.
     [[nodiscard]] std::uint64_t old_files_at(WallTime now_us);
     /// Logs new warnings, and publishes the results to other threads.
     void publish(ScanResult result);
@@ -104,12 +104,13 @@ private:
     /// Sleeps, and returns false if the thread must stop.
     bool sleep_unless_stopped(std::chrono::milliseconds time, const std::stop_token& stop);
 
-    std::filesystem::path folder_;
+    KnownLedger ledger_;                                 ///< its manifest is updated with the inventory
+    Clock::time_point manifest_read_at_ = Clock::now();  ///< when all of the manifest was last read
     CheckSettings check_settings_;
     OutputSettings settings_;  ///< the settings from the last scan, or the defaults if they could not be read
-    FolderChecks checks_;
+    FolderChecks checks_{ledger_};
     Clock::time_point check_at_{};
-    OutputCheck output_check_{folder_};
+    OutputCheck output_check_{ledger_};
     Clock::time_point check_output_at_ = Clock::now() + std::chrono::seconds{1};
     std::string output_fault_;                ///< the last result of `output_check_`
     std::atomic<std::uint64_t> damaged_ = 0;  ///< the sequence number passed to check_again(), or 0
@@ -119,7 +120,7 @@ private:
     std::map<std::uint64_t, std::string> not_compressed_;  ///< compression errors by file number
     std::string compress_error_;                           ///< set if the last compression run failed entirely
     RemovedFiles removed_;
-    WordIndexer indexer_{folder_};
+    WordIndexer indexer_{ledger_};
     FolderTimes times_;  ///< updated by inspect()
     Inventory inventory_;
     ChangeGate<std::pair<FolderTimes, bool>> inventory_gate_;
@@ -127,7 +128,6 @@ private:
     ChangeGate<PruneInputs> prune_gate_;
     OldFiles old_files_;
     PruneReport pruned_;  ///< the result of the last prune()
-    Manifest manifest_;   ///< updated with the inventory
     FileStatus output_;   ///< the status of output.txt at the last scan
     Clock::time_point poll_at_{};
     Clock::duration poll_after_{};

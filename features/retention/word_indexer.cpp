@@ -15,18 +15,17 @@
 
 namespace anel {
 
-FileNumbers WordIndexer::run(std::uint64_t first, const Manifest& known, const std::function<bool()>& should_continue) {
+FileNumbers WordIndexer::run(std::uint64_t first, const std::function<bool()>& should_continue) {
     FileNumbers finished;
     if (due_.empty()) return finished;
-    auto folders = open_folder_to_read(folder_);  // the retention thread reports any error
+    auto folders = open_folder_to_read(ledger_.folder);  // the retention thread reports any error
     if (!folders || !open_inner_folders(*folders).value_or(false)) return finished;
-    if (env().now() >= sweep_at_) {
+    if (env().now() >= sweep_at_ && ledger_.manifest.is_sweep_due()) {
         sweep_at_ = env().now() + std::chrono::hours{1};
         if (const auto swept = sweep(*folders, first); !swept)
             back_off(0, "cannot clean up word indexes: " + swept.error().message());
     }
-    FolderReader reader{folder_};
-    reader.assume_manifest(known);
+    FolderReader reader{ledger_};
     for (const auto file : std::exchange(due_, {})) {
         (check(reader, *folders, file, should_continue) ? finished : due_).insert(file);
     }

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <array>
-#include <filesystem>
 #include <functional>
 #include <map>
 #include <string>
@@ -15,18 +14,17 @@ namespace anel {
 
 class WordIndexer {
 public:
-    WordIndexer(std::filesystem::path folder) : folder_{std::move(folder)} {}
+    /// @param ledger  must outlive this object
+    explicit WordIndexer(const KnownLedger& ledger) : ledger_{ledger} {}
 
     /// Schedules a check of these files' word indexes.
     void add(FileNumbers files) { due_.merge(files); }
     /// Checks the scheduled files, newest first. Builds missing or unusable indexes, and deletes orphaned ones. A file
     /// that cannot be finished now stays scheduled. Each failure is logged once per file.
     /// @param first  the number of the oldest file in the manifest
-    /// @param known  see read_manifest()
     /// @param should_continue  called every few milliseconds; return false to cancel. It may call add().
     /// @return the files that were finished
-    [[nodiscard]] FileNumbers run(std::uint64_t first, const Manifest& known,
-                                  const std::function<bool()>& should_continue);
+    [[nodiscard]] FileNumbers run(std::uint64_t first, const std::function<bool()>& should_continue);
 
 private:
     /// Changes whenever the archive or its index is replaced.
@@ -45,7 +43,7 @@ private:
                                              const std::function<bool()>& should_continue);
     void back_off(std::uint64_t file, const std::string& why);
 
-    std::filesystem::path folder_;
+    const KnownLedger& ledger_;
     FileNumbers due_;
     Env::Time sweep_at_{};
     /// The versions already checked, by file number, to avoid reading an index twice.

@@ -31,6 +31,7 @@ public:
         NodeId self;          ///< the id that this node has claimed
         OutputFormat format;  ///< the ledger's format, which overrides the configured one
         OutputRotation rotation;
+        Manifest manifest;  ///< saves the node's other threads from reading all of it again
     };
 
     virtual ~Backend() = default;

@@ -145,6 +145,7 @@ private:
         settings_.node.self = opened.self;
         settings_.node.format = opened.format;
         settings_.node.rotation = opened.rotation;
+        known_ledger_.manifest = opened.manifest;
         name_in_log(opened.self);
         if (backend_->nodes().descriptor() < 0) {
             log_warning(
@@ -163,7 +164,7 @@ private:
         const auto landmark = finds_address ? landmark_of(settings_) : std::string{};
         const auto own_host = ANEL_TRY(find_own_host(settings_, landmark, signals_));
         ANEL_TRY(check_advertise(settings_, own_host));
-        retention_.emplace(settings_.data, std::bind_front(warnings_about, settings_));
+        retention_.emplace(known_ledger_, std::bind_front(warnings_about, settings_));
         process_.emplace(ProcessInfo{settings_, Incarnation{random_number()}, moment_now(), sync_us_, feed_metrics_,
                                      [this] { return backend_->warnings(); }, health_, *retention_, power_cut_risk_});
         key_ = ANEL_TRY(new_key_pair());
@@ -266,6 +267,7 @@ private:
     Synchronized<ClusterHealth> health_;
     std::atomic<const char*> why_paused_ = nullptr;
     std::atomic<Round> known_durable_ = unknown_round;
+    KnownLedger known_ledger_{settings_.data};
     std::optional<RetentionThread> retention_;
     std::optional<ProcessInfo> process_;
     KeyPair key_;

@@ -185,9 +185,10 @@ Result<void> CheckpointThread::finish(const Walk& walk, const std::optional<Chec
     // A later checkpoint may not be durable yet, and until it is, ours needs its copy of the last block.
     if (newest && newest->round > mark.round) ANEL_TRY(view_.folders.checkpoint.sync());
     ANEL_TRY(LastBlock(view_.folders, output_, newest).trim_older());
-    // Only rotations leave hidden files, and finding them means listing every rotated file. Do it once per output file.
+    // Only rotations leave hidden files, and finding them means listing every rotated file. Do it at most once per output file.
     const auto& file = walk.segment->header().output;
-    if (file.number != swept_file_) ANEL_TRY(trim_waiting_outputs(view_.folders, file));
+    if (file.number != swept_file_ && output_.manifest().is_sweep_due())
+        ANEL_TRY(trim_waiting_outputs(view_.folders, file));
     swept_file_ = file.number;
     return {};
 }

@@ -87,7 +87,7 @@ private:
     OutputWriter output_;
     Bytes buffer_;
     ReadAhead ahead_;
-    std::uint64_t swept_file_ = 0;  ///< the output file for which trim_waiting_outputs() last succeeded
+    std::uint64_t swept_file_ = 0;  ///< the last output file that needs no trim_waiting_outputs()
     Mutex mutex_;
     Condition changed_;
     std::optional<Job> waiting_;

@@ -98,6 +98,7 @@ public:
         return sync_->wait_durable(segment, round);
     }
     [[nodiscard]] const Folders& folders() const { return folders_; }
+    [[nodiscard]] const Manifest& manifest() const { return output_.manifest(); }
     [[nodiscard]] OutputFormat format() const { return file_.identity().format; }
     /// The rotation policy, initially read from the stored settings. Replicas have none. Both accessors are
     /// thread-safe.

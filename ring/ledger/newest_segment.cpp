@@ -85,7 +85,7 @@ Result<void> FileLedger::enter_output(const Segment& segment) {
     // Open the file as early as possible, because Linux does not report write errors that occurred before the
     // descriptor was opened. If that fails, the next call tries again.
     if (!is_starting() && handover_.newest_file() < output_.newest().number)
-        handover_.hold(ANEL_TRY(OutputWriter::reopen(folders_)));
+        handover_.hold(ANEL_TRY(OutputWriter::reopen(folders_, output_.manifest())));
     return output_.show_move();
 }
 

@@ -136,7 +136,7 @@ Result<void> FileLedger::start(const LedgerOptions& options) {
     warn_ = options.warn;
     auto callback = options.durable ? options.durable : [](const tl::expected<Round, Error>&) {};
     sync_ = std::make_unique<SyncThread>(file_, std::move(callback), options.sync_took);
-    auto own = ANEL_TRY(OutputWriter::reopen(folders_));
+    auto own = ANEL_TRY(OutputWriter::reopen(folders_, output_.manifest()));
     ANEL_TRY(go_to_newest());
     if (newest() != nullptr) ANEL_TRY(check_not_from_backup(folders_, *newest()));
     if (newest() != nullptr) ANEL_TRY(recovery_.inspect(*newest()));

@@ -11,7 +11,8 @@ bool has_text(const Folders& folders) {
     return folders.data.size_of(output_name) > 0 || !check_no_rotated_files(folders);
 }
 
-Result<OpenedLedger> open_to_read(const std::filesystem::path& folder, MissingOutput missing, const Manifest& known) {
+Result<OpenedLedger> open_to_read(const KnownLedger& ledger, MissingOutput missing) {
+    const auto& [folder, known] = ledger;
     auto folders = ANEL_TRY(open_folder_to_read(folder));
     const bool inner = ANEL_TRY(open_inner_folders(folders));
     auto file = inner ? ANEL_TRY(LedgerFile::open(folders, false)) : std::nullopt;

@@ -19,6 +19,17 @@ struct OpenedLedger {
 /// Whether the folder has output from which a ledger could be rebuilt.
 [[nodiscard]] bool has_text(const Folders& folders);
 
+/// A data folder, and the manifest that it had earlier. A thread that opens the ledger again and again keeps one of
+/// these, and then reads only the newer entries.
+struct KnownLedger {
+    /// Implicit, so that any path can stand for a ledger of which nothing is known.
+    template <std::convertible_to<std::filesystem::path> Path>
+    KnownLedger(const Path& path) : folder{path} {}  // NOLINT(google-explicit-constructor)
+
+    std::filesystem::path folder;
+    Manifest manifest;  ///< see read_manifest()
+};
+
 enum class MissingOutput {
     refuse,
     allow,  ///< a missing output.txt counts as empty
@@ -27,9 +38,7 @@ enum class MissingOutput {
 /// Fails with `folder_unusable` if there is no ledger, and with `ledger_damaged` or `modified_externally` if it is
 /// incomplete.
 /// Also fails with `io_failed`, or with `unsupported` for another format version.
-/// @param known  see read_manifest()
-[[nodiscard]] Result<OpenedLedger> open_to_read(const std::filesystem::path& folder,
-                                                MissingOutput missing = MissingOutput::refuse,
-                                                const Manifest& known = {});
+[[nodiscard]] Result<OpenedLedger> open_to_read(const KnownLedger& ledger,
+                                                MissingOutput missing = MissingOutput::refuse);
 
 }  // namespace anel

@@ -1,6 +1,6 @@
-"""What routine work costs in a ledger with 2,000 archives, compared with one that has 100.
+"""What routine work costs in a ledger with 10,000 archives, compared with one that has 1,000.
 
-All figures are processor time. A flat cost gives a ratio of 1, and one that is linear in the number of files gives 20.
+All figures are processor time. A flat cost gives a ratio of 1, and one that is linear in the number of files gives 10.
 """
 
 import contextlib
@@ -15,12 +15,13 @@ from tests.bench.rows import Limit, Row
 from tests.support.ring import Dealer
 
 SEGMENT_BYTES = 65536
-# At first, each message gets a file of its own. The limits are never reached, but the node has to keep track of them.
+# At first, each message gets a file of its own. The limit is never reached, but the node has to keep track of it.
 SETTINGS = {"ANEL_FORMAT": "jsonl", "ANEL_OUTPUT_BYTES": "1", "ANEL_OUTPUT_SECONDS_MIN": "0", "ANEL_SEGMENT_BYTES": str(SEGMENT_BYTES)}
-LATER_SETTINGS = ("--output-bytes", "1G", "--compress", "zstd", "--retention-days", "3650", "--retention-bytes", "100G")
+LATER_SETTINGS = ("--output-bytes", "1G", "--compress", "zstd", "--retention-days", "3650")
 SETTLE_SECONDS = 3  # a node looks at a change within a second, and once more a second later
+# A backup update checks that each file is still there, so it cannot be flat.
 LIMITS = [Limit("one checkpoint, times", "checkpoint", at_most=1.5), Limit("one rotation, times", "rotation", at_most=2),
-          Limit("a start, times", "start", at_most=3), Limit("a backup update with nothing new, times", "update", at_most=3)]
+          Limit("a start, times", "start", at_most=2), Limit("a backup update with nothing new, times", "update", at_most=5)]
 
 
 def wait_for(condition, what):
@@ -96,7 +97,7 @@ def ratio(ledgers, what):
 
 
 def runs(place, turns, _):
-    sizes = (2, 40) if place.quick else (100, 2000)
+    sizes = (2, 40) if place.quick else (1000, 10_000)
     with contextlib.ExitStack() as stack:
         ledgers = [Ledger(place, stack.enter_context(Ring(place.binaries, 1, stack.enter_context(place.folder()), SETTINGS)))
                    for _ in sizes]
@@ -107,4 +108,4 @@ def runs(place, turns, _):
 
 
 def rows():
-    return [Row("age", "CPU time of routine work with 2,000 archives, against 100", runs, LIMITS)]
+    return [Row("age", "CPU time of routine work with 10,000 archives, against 1,000", runs, LIMITS)]

@@ -35,13 +35,13 @@ Result<bool> has_rotated(const Folders& folders) {
 
 /// The deleted files need entries too. Their sizes are unknown, so the offsets start at the oldest file.
 Manifest manifest_of(const std::vector<OutputFile>& files) {
-    Manifest manifest;
+    std::vector<OutputFile> entries;
     for (auto number = first_manifest_entry(files.front().number); number < files.front().number; ++number)
-        manifest.push_back({.number = number, .segment = 1});
+        entries.push_back({.number = number, .segment = 1});
     for (const auto& file : files) {
-        if (file.number > 1) manifest.push_back(file);
+        if (file.number > 1) entries.push_back(file);
     }
-    return manifest;
+    return Manifest{entries};
 }
 
 /// Reads the text a second time, so that the index never has to fit in memory.

@@ -16,7 +16,7 @@ public:
         nodes_ = ANEL_TRY(RegisterFiles::open(options.folder));
         const auto self = ANEL_TRY(nodes_->take_id(wanted_id_));
         clients_.emplace(options.folder);
-        return Opened{self, ledger_->format(), ledger_->rotation()};
+        return Opened{self, ledger_->format(), ledger_->rotation(), ledger_->manifest()};
     }
     std::unique_ptr<HealthMonitor> finish_startup(const MonitorParts&) override { return nullptr; }
 

@@ -52,7 +52,7 @@ public:
             KeySync::start(*engine_.keys, {.folder = settings_.data, .self = self_, .warnings = engine_.warnings}));
         reader_homes_.emplace(*engine_.readers, replica_->folders(), self_);
         awaited_ = "the rest of the log, from the servers of ANEL_LEDGER";
-        return Opened{self_, engine_.format, rotation_};
+        return Opened{self_, engine_.format, rotation_, {}};
     }
 
     /// Registers the node in its data folder as well as on the servers, because `anel doctor` looks for nodes in the

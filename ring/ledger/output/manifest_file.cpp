@@ -17,6 +17,7 @@ namespace anel {
 namespace {
 
 constexpr std::string_view manifest_prefix = "manifest.";
+constexpr std::string_view marker_ending = ".first";
 constexpr std::uint64_t entry_bytes = 128;
 constexpr std::uint64_t chunk_entries = 32;
 constexpr std::uint64_t first_chunk = 2;  ///< file 1 has no entry: .anel/ledger describes it
@@ -35,15 +36,16 @@ std::uint64_t chunk_of(std::uint64_t file) {
     return file - (file - first_chunk) % chunk_entries;
 }
 std::string chunk_name(std::uint64_t chunk) { return fmt::format("{}{}", manifest_prefix, chunk); }
-std::string marker_name(std::uint64_t chunk) { return chunk_name(chunk) + ".first"; }
+std::string marker_name(std::uint64_t chunk) { return chunk_name(chunk).append(marker_ending); }
 
 /// Parses the name of a chunk or marker. Returns nullopt for any other name.
 std::optional<std::uint64_t> chunk_in(std::string_view name) {
     if (!name.starts_with(manifest_prefix)) return std::nullopt;
     auto rest = name.substr(manifest_prefix.size());
-    const auto chunk = parse_number(take_until('.', rest)).value_or(0);
-    const bool is_ours = chunk >= first_chunk && (name == chunk_name(chunk) || name == marker_name(chunk));
-    return is_ours && chunk == chunk_of(chunk) ? std::optional{chunk} : std::nullopt;
+    if (rest.ends_with(marker_ending)) rest.remove_suffix(marker_ending.size());
+    const auto chunk = parse_number(rest).value_or(0);
+    const bool is_ours = chunk >= first_chunk && !rest.starts_with('0') && chunk == chunk_of(chunk);
+    return is_ours ? std::optional{chunk} : std::nullopt;
 }
 
 /// The first and last chunks that are still in use.
@@ -59,7 +61,7 @@ Result<Chunks> list_chunks(const Folder& anel) {
     for (const auto& name : names) {
         const auto chunk = chunk_in(name).value_or(0);
         chunks.last = std::max(chunks.last, chunk);
-        if (name == marker_name(chunk)) chunks.first = std::max(chunks.first, chunk);
+        if (name.ends_with(marker_ending)) chunks.first = std::max(chunks.first, chunk);
     }
     return chunks;
 }
@@ -82,19 +84,18 @@ Result<std::optional<std::vector<OutputFile>>> read_manifest_chunk(const Folder&
 
 /// Returns the entries of `known` that precede its last chunk, if that chunk is still part of the stored manifest. An
 /// entry has a random tag, so an equal one belongs to the same history.
-Manifest still_valid(const Folder& anel, const Chunks& chunks, const Manifest& known) {
-    Manifest valid;
-    if (known.first_entry() > chunks.first || known.back().number < chunks.first + chunk_entries) return valid;
+std::span<const OutputFile> still_valid(const Folder& anel, const Chunks& chunks, const Manifest& known) {
+    if (known.first_entry() > chunks.first || known.back().number < chunks.first + chunk_entries) return {};
     const auto last = chunk_of(known.back().number);
     const auto stored = read_manifest_chunk(anel, last).value_or(std::nullopt);
-    if (!stored || stored->empty() || stored->front() != known.file(last)) return valid;
-    for (auto number = chunks.first; number < last; ++number) valid.push_back(known.file(number));
-    return valid;
+    if (!stored || stored->empty() || stored->front() != known.file(last)) return {};
+    return {&known.file(chunks.first), &known.file(last)};
 }
 
 Result<Manifest> read_chunks(const Folder& anel, const Chunks& chunks, const Manifest& known) {
-    Manifest manifest = still_valid(anel, chunks, known);
-    std::uint64_t next = std::max(chunks.first, manifest.back().number + 1);
+    const auto older = still_valid(anel, chunks, known);
+    std::vector<OutputFile> newer;
+    std::uint64_t next = chunks.first + older.size();
     const auto damaged = [&] {
         return ledger_damaged(
             fmt::format(".anel/{} is damaged or missing (entry {})", chunk_name(chunk_of(next)), next));
@@ -106,14 +107,29 @@ Result<Manifest> read_chunks(const Folder& anel, const Chunks& chunks, const Man
         // it yet. A bad entry followed by a good one indicates corruption.
         for (const auto& file : *entries) {
             if (file.number != next) return damaged();
-            manifest.push_back(file);
+            newer.push_back(file);
             ++next;
         }
     }
     // Trimming always keeps the entry of one deleted file, and a newer file always follows it. A trimmed manifest with
     // fewer than two entries is therefore damaged.
     if (chunks.first > first_chunk && next < chunks.first + 2) return damaged();
-    return manifest;
+    const bool is_known =
+        known.first_entry() == chunks.first && std::ranges::equal(known.entries().subspan(older.size()), newer);
+    return is_known ? known : Manifest{older, newer};
+}
+
+/// Repeats `read(chunks)` until no chunk was added or dropped meanwhile. Retention may have deleted one, and a paused
+/// node may have partly recreated it. The chunks of `known` stand in for a listing before the first attempt.
+template <class Read>
+auto read_steadily(const Folder& anel, const Manifest& known, const Read& read) -> decltype(read(Chunks{})) {
+    auto chunks = known.entries().empty() ? ANEL_TRY(list_chunks(anel))
+                                          : Chunks{chunk_of(known.first_entry()), chunk_of(known.back().number)};
+    return retry_on_race([&]() -> decltype(read(chunks)) {
+        auto result = read(chunks);
+        if (const auto before = std::exchange(chunks, ANEL_TRY(list_chunks(anel))); before == chunks) return result;
+        return try_again(".anel/manifest changed during the read");
+    });
 }
 
 /// Writes consecutive entries within one chunk.
@@ -137,28 +153,36 @@ Result<void> put_marker(const Folder& anel, std::uint64_t chunk) {
 
 }  // namespace
 
+Manifest::Manifest(std::span<const OutputFile> older, std::span<const OutputFile> newer) {
+    static constexpr OutputFile first;
+    assign({{&first, 1}, older, newer});
+}
+
+void Manifest::assign(std::initializer_list<std::span<const OutputFile>> parts) {
+    std::vector<OutputFile> files;
+    files.reserve(std::ranges::fold_left(parts, 0UZ, [](std::size_t sum, auto part) { return sum + part.size(); }));
+    for (const auto part : parts) files.append_range(part);
+    shared_ = std::make_shared<const std::vector<OutputFile>>(std::move(files));
+    files_ = *shared_;
+}
+
 Result<Manifest> read_manifest(const Folder& anel, const Manifest& known) {
     if (!anel.valid()) return Manifest{};
-    auto chunks = ANEL_TRY(list_chunks(anel));
-    return retry_on_race([&]() -> Result<Manifest> {
+    return read_steadily(anel, known, [&](const Chunks& chunks) {
         auto manifest = read_chunks(anel, chunks, known);
         // Reads are not atomic. If a node repairs a half-written last entry and adds the next one while we read, we see
         // a bad entry followed by a good one. Real damage is still there on a second read.
         if (!manifest && manifest.error().code == ErrorCode::ledger_damaged)
             manifest = read_chunks(anel, chunks, known);
-        // Retry if the chunks changed. Retention may have deleted one, and a paused node may have partly recreated it.
-        if (const auto before = std::exchange(chunks, ANEL_TRY(list_chunks(anel))); before == chunks) return manifest;
-        return try_again(".anel/manifest changed during the read");
+        return manifest;
     });
 }
 
-Result<ManifestRange> read_manifest_range(const Folder& anel) {
-    auto chunks = !anel.valid() ? Chunks{} : ANEL_TRY(list_chunks(anel));
-    if (chunks.last == 0) return ManifestRange{};
-    return retry_on_race([&]() -> Result<ManifestRange> {
+Result<ManifestRange> read_manifest_range(const Folder& anel, const Manifest& known) {
+    if (!anel.valid()) return ManifestRange{};
+    return read_steadily(anel, known, [&](const Chunks& chunks) -> Result<ManifestRange> {
+        if (chunks.last == 0) return ManifestRange{};
         const auto entries = ANEL_TRY(read_manifest_chunk(anel, chunks.last));
-        if (const auto before = std::exchange(chunks, ANEL_TRY(list_chunks(anel))); before != chunks)
-            return try_again(".anel/manifest changed during the read");
         return ManifestRange{.first = chunks.first > first_chunk ? chunks.first : 1,
                              .newest = entries && !entries->empty() ? entries->back().number : chunks.last - 1};
     });
@@ -188,7 +212,7 @@ Result<void> write_manifest(const Folder& anel, const Manifest& manifest, const 
         const auto file = earlier.anel.open_file(chunk_name(chunk)).value_or(File{});
         return file.valid() && anel.link(file, chunk_name(chunk)).value_or(false);
     };
-    for (std::span<const OutputFile> left{manifest.begin() + 1, manifest.end()}; !left.empty();) {
+    for (auto left = manifest.entries(); !left.empty();) {
         const auto count = std::min<std::size_t>(left.size(), chunk_entries);
         // Only a full chunk is never written again. The last one is always written, which also syncs the links.
         const bool is_final = count < left.size() && left[count - 1].number <= earlier.newest;

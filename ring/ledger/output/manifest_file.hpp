@@ -11,6 +11,9 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <initializer_list>
+#include <memory>
+#include <span>
 #include <vector>
 
 #include "common/files/io/folder.hpp"
@@ -20,13 +23,26 @@ namespace anel {
 
 /// Lists the output files, oldest first, including deleted ones. The list always starts with file 1. If old entries
 /// have been trimmed, file 1 is a placeholder for all of them and is treated as deleted.
+///
+/// Copies share their entries, so a copy is cheap, and adding an entry is not.
 class Manifest {
 public:
+    /// @param entries  consecutive files, without file 1
+    explicit Manifest(std::span<const OutputFile> entries) : Manifest{{}, entries} {}
+    Manifest(std::span<const OutputFile> older, std::span<const OutputFile> newer);
+    Manifest() : Manifest{{}, {}} {}
+
     [[nodiscard]] auto begin() const { return files_.begin(); }
     [[nodiscard]] auto end() const { return files_.end(); }
+    /// Returns all files but file 1.
+    [[nodiscard]] std::span<const OutputFile> entries() const { return files_.subspan(1); }
     [[nodiscard]] const OutputFile& back() const { return files_.back(); }
-    void push_back(const OutputFile& file) { files_.push_back(file); }
-    void pop_back() { files_.pop_back(); }
+    void push_back(const OutputFile& file) { assign({files_, {&file, 1}}); }
+    void pop_back() { files_ = files_.first(files_.size() - 1); }
+
+    /// Whether to look for the leftovers of crashes and races while this is the newest file. That takes a listing of
+    /// all files, so a long series shares each listing among several rotations: with 10,000 files, every 40th.
+    [[nodiscard]] bool is_sweep_due() const { return back().number % (1 + files_.size() / files_per_rotation) == 0; }
 
     /// Returns the lowest file number that has a stored entry. This is initially 2, because file 1 never has one.
     [[nodiscard]] std::uint64_t first_entry() const { return files_.size() > 1 ? files_[1].number : 2; }
@@ -47,6 +63,10 @@ public:
     }
 
 private:
+    /// How many files a sweep may list for each rotation, on average.
+    static constexpr std::size_t files_per_rotation = 256;
+
+    void assign(std::initializer_list<std::span<const OutputFile>> parts);
     [[nodiscard]] std::size_t index_of(std::uint64_t number) const {
         return number < first_entry() ? 0 : number - first_entry() + 1;
     }
@@ -55,7 +75,8 @@ private:
         return *std::prev(std::partition_point(begin() + 1, end(), is_before));
     }
 
-    std::vector<OutputFile> files_{OutputFile{}};
+    std::shared_ptr<const std::vector<OutputFile>> shared_;
+    std::span<const OutputFile> files_;  ///< a prefix of `shared_`
 };
 
 /// Fails with `ledger_damaged` if a damaged or missing entry is followed by valid ones.
@@ -68,7 +89,8 @@ struct ManifestRange {
     std::uint64_t newest = 1;
 };
 /// Reads only the last chunk, so unlike read_manifest(), it does not detect damage to earlier ones.
-[[nodiscard]] Result<ManifestRange> read_manifest_range(const Folder& anel);
+/// @param known  an earlier result of read_manifest(), or an empty manifest
+[[nodiscard]] Result<ManifestRange> read_manifest_range(const Folder& anel, const Manifest& known);
 
 /// Returns the entries that are intact in a damaged manifest.
 [[nodiscard]] Result<std::vector<OutputFile>> intact_manifest_entries(const Folder& anel);

@@ -45,18 +45,11 @@ Result<std::uint64_t> OutputReader::size() const {
 }
 
 Result<OutputFile> OutputReader::oldest() const {
-    if (!ANEL_TRY(is_removed(manifest_.file(1)))) return manifest_.file(1);
-    // List the folder instead of checking every manifest entry. The manifest can be much longer, because it still
-    // includes files that were deleted by hand.
-    std::uint64_t lowest = newest().number;
-    const auto names = ANEL_TRY(data_.names());
-    for (const auto& one : names) {
-        const auto number = rotated_number(one).value_or(0);
-        if (number > 0 && number < lowest && !ANEL_TRY(is_removed(manifest_.file(number)))) lowest = number;
+    // Retention trims the manifest, so it has few entries of deleted files.
+    for (const auto& file : manifest_) {
+        if (!ANEL_TRY(is_removed(file))) return file;
     }
-    // The listing may have missed a file that was being replaced by its archive, so check the earlier numbers too.
-    while (lowest > 1 && !ANEL_TRY(is_removed(manifest_.file(lowest - 1)))) --lowest;
-    return manifest_.file(lowest);
+    return newest();
 }
 
 Result<std::optional<OutputFile>> OutputReader::missing_before(const OutputFile& oldest) const {
@@ -161,7 +154,7 @@ Result<bool> OutputReader::open_newest() {
         }
         // A rotation updates the manifest before it replaces output.txt. Check that neither step happened while we were
         // opening the file, so that we know which manifest entry describes it.
-        const auto newest_now = ANEL_TRY(read_manifest_range(anel_)).newest;
+        const auto newest_now = ANEL_TRY(read_manifest_range(anel_, manifest)).newest;
         const bool waiting_now = ANEL_TRY(waits(manifest.back()));
         if (waiting != waiting_now || manifest.back().number != newest_now)
             return try_again("output.txt was rotated while it was being opened");

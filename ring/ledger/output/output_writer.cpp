@@ -16,14 +16,15 @@
 
 namespace anel {
 
-Result<std::optional<OutputWriter>> OutputWriter::open(const Folders& folders) {
+Result<std::optional<OutputWriter>> OutputWriter::open(const Folders& folders, const Manifest& known) {
     OutputWriter output{folders};
+    output.manifest_ = known;
     if (!ANEL_TRY(output.open_newest())) return std::nullopt;
     return output;
 }
 
-Result<OutputWriter> OutputWriter::reopen(const Folders& folders) {
-    auto output = ANEL_TRY(open(folders));
+Result<OutputWriter> OutputWriter::reopen(const Folders& folders, const Manifest& known) {
+    auto output = ANEL_TRY(open(folders, known));
     if (!output) return modified_externally("output.txt was removed while the ring was running");
     return std::move(*output);
 }

@@ -21,9 +21,9 @@ public:
 
     /// Returns nullopt if output.txt is missing.
     /// Also fails like OutputReader::open().
-    [[nodiscard]] static Result<std::optional<OutputWriter>> open(const Folders& folders);
+    [[nodiscard]] static Result<std::optional<OutputWriter>> open(const Folders& folders, const Manifest& known = {});
     /// Like open(), but fails with `modified_externally` if output.txt is missing.
-    [[nodiscard]] static Result<OutputWriter> reopen(const Folders& folders);
+    [[nodiscard]] static Result<OutputWriter> reopen(const Folders& folders, const Manifest& known = {});
     /// Uses `manifest` instead of the stored one, which is damaged. Creates output.txt if it is missing.
     [[nodiscard]] static Result<OutputWriter> open_as(Manifest manifest, const Folders& folders);
     /// Creates and syncs an empty output.txt if none exists.

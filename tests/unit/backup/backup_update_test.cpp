@@ -260,6 +260,19 @@ BOOST_AUTO_TEST_CASE(a_backup_keeps_old_files_that_retention_has_removed_from_th
     BOOST_TEST((must_read(target.path()) == original.text));
 }
 
+BOOST_AUTO_TEST_CASE(an_update_links_the_full_chunks_of_the_manifest_and_writes_the_others) {
+    std::string story;
+    for (int file = 1; file <= 70; ++file) story += file == 60 ? "ac|r" : "ar";
+    const Case one{story + "ac"};
+    const TestFolder links;
+    for (const auto* chunk : {"manifest.2", "manifest.34"})
+        fs::create_hard_link(one.backup.path() / ".anel" / chunk, links.path() / chunk);
+    one.check_update(one.backup.path());
+    BOOST_TEST(fs::hard_link_count(links.path() / "manifest.2") == 2U);
+    BOOST_TEST(fs::hard_link_count(links.path() / "manifest.34") == 1U);
+    BOOST_TEST((one.restore(one.backup.path()) == one.original.text));
+}
+
 BOOST_AUTO_TEST_CASE(an_update_rejects_new_text_that_is_damaged_or_truncated) {
     for (const auto* story : {"aca|aaacsaca", "aca|aaarac", "aca|aaaracz"}) {
         for (const bool cuts : {true, false}) {

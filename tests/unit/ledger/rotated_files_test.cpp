@@ -213,6 +213,9 @@ BOOST_AUTO_TEST_CASE(a_known_manifest_saves_reading_old_chunks_unless_it_belongs
     BOOST_REQUIRE(write_manifest(anel, stored));
     for (const auto& known : {manifest_of(33, 1), manifest_of(34, 1), manifest_of(150, 2), manifest_of(300, 1), stored})
         BOOST_TEST(std::ranges::equal(read_manifest(anel, known).value(), stored));
+    BOOST_TEST(&read_manifest(anel, stored)->back() == &stored.back());  // an unchanged manifest is not even copied
+    for (const auto& known : {Manifest{}, manifest_of(33, 1), stored, manifest_of(300, 1)})
+        BOOST_TEST(read_manifest_range(anel, known)->newest == 200U);
     overwrite(folder.path() / ".anel/manifest.34", 0, "torn");
     BOOST_TEST(!read_manifest(anel));
     BOOST_TEST(std::ranges::equal(read_manifest(anel, manifest_of(150, 1)).value(), stored));

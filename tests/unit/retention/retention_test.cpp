@@ -1,5 +1,6 @@
 // Retention and named readers on a real folder: which files are deleted, and how that affects readers, verification and
 // backups.
+#include <atomic>
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 #include <functional>
@@ -189,6 +190,36 @@ BOOST_AUTO_TEST_CASE(retention_by_age_stays_accurate_when_two_clocks_disagree) {
             BOOST_TEST(now - rotated_at[old - 1] >= (days - 1) * one_day);
             BOOST_TEST(now - rotated_at[old] < (days + 4) * one_day);
         }
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(without_a_sweep_pruning_and_finding_the_oldest_file_list_no_rotated_files, RetentionFixture) {
+    std::atomic<int> listings = 0;
+    const Intercept counter{before_each([&](const FileCall& call) {
+        if (call.kind != FileCall::list) return;
+        const auto name = std::filesystem::read_symlink(fmt::format("/proc/self/fd/{}", call.fd)).filename();
+        if (name == folder.path().filename() || name == index_folder) ++listings;
+    })};
+    BOOST_REQUIRE(commit_cursor("slow", 4));
+    listings = 0;
+    BOOST_TEST(pruned({.limits = nearly_nothing, .sweeps = false}).removed.size() == 2U);
+    BOOST_TEST(open_to_read(folder.path())->output.oldest()->number == 3U);
+    BOOST_TEST(listings.load() == 0);
+    BOOST_TEST(finished() == (Numbers{3, 4}));
+    check_clean();
+    BOOST_TEST(std::filesystem::exists(folder.path() / ".anel/index/1.last"));
+    BOOST_TEST(pruned().removed.empty());
+    BOOST_TEST(!std::filesystem::exists(folder.path() / ".anel/index/1.last"));
+}
+
+BOOST_AUTO_TEST_CASE(sweeps_list_about_the_same_number_of_files_for_each_rotation_however_long_the_series_is) {
+    for (const auto& [files, sweeps] : {std::pair{200U, 80}, {1000U, 20}, {10'200U, 2}}) {
+        std::vector<OutputFile> entries;
+        for (std::uint64_t number = 2; number <= files; ++number) entries.push_back({.number = number});
+        Manifest manifest{entries};
+        int due = 0;
+        for (int rotation = 0; rotation < 80; ++rotation, manifest.pop_back()) due += manifest.is_sweep_due() ? 1 : 0;
+        BOOST_TEST(due == sweeps);
     }
 }
 
