@@ -121,7 +121,8 @@ const ParsedMessage* MessageParser::next() {
         message_.is_verbatim_object = false;
         auto text = rest_;
         message_.is_erased = !(text.starts_with('{') ? parse_jsonl(text) : parse_classic(text));
-        if (message_.is_erased && !parse_erased(text = rest_)) return nullptr;
+        if (message_.is_erased) text = rest_;
+        if (message_.is_erased && !parse_erased(text)) return nullptr;
         message_.sequence = next_;
         message_.text = rest_.substr(0, rest_.size() - text.size());
         rest_ = text;

@@ -27,7 +27,6 @@ Result<std::vector<SegmentFile>> read_segments(const Folders& folders, Surviving
     if (!folders.journal.valid()) return segments;
     const auto numbers = ANEL_TRY(folders.journal.numbers());
     for (const auto number : numbers) {
-        const auto what = fmt::format(".anel/journal/{}", number);
         const auto file = ANEL_TRY(folders.journal.open_file(std::to_string(number)));
         if (!file.valid()) continue;  // a running ring has trimmed it
         auto& bytes = journal.segments.emplace_back(ANEL_TRY(file.status()).bytes);

@@ -27,7 +27,7 @@ public:
     /// @param seed  see RecentKeys
     explicit IdempotencyTable(IdempotencyLimits limits = {}, std::uint64_t seed = 0)
         : limits_{limits}, seed_{seed}, recent_{seed} {}
-    IdempotencyTable(IdempotencyTable&&) = default;  // not copyable, because the entries point to each other
+    IdempotencyTable(IdempotencyTable&&) noexcept = default;  // not copyable, because the entries point to each other
     IdempotencyTable& operator=(IdempotencyTable&&) = default;
     ~IdempotencyTable() = default;
 
