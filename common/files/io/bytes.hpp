@@ -1,6 +1,7 @@
 // Writes and reads the parts of records and checkpoints: little-endian numbers, structs of numbers, and short strings.
 #pragma once
 
+#include <cstdint>
 #include <type_traits>
 
 #include "common/base/blob.hpp"

@@ -3,6 +3,7 @@
 
 #include <filesystem>
 #include <functional>
+#include <set>
 
 #include "features/reading/folder_reader.hpp"
 #include "features/reading/sequence_set.hpp"
