@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import datetime
+import glob
 import json
 import os
 import random
@@ -117,7 +118,7 @@ class Results(ReadingTest):
             for _ in range(20):
                 ring.write([b"needle", b"x" * 100_000])
             ring.rotate()
-        wait_until(lambda: len(os.listdir(f"{ring.data}/.anel/words2")) == 4 and not ring.file(4).exists(), "the archives are indexed")
+        wait_until(lambda: len(glob.glob(f"{ring.data}/.anel/words2/*")) == 4 and not ring.file(4).exists(), "the archives are indexed")
         for number, missing in (3, "81 to 120"), (2, "41 to 120"), (1, "1 to 120"):
             os.remove(f"{ring.file(number)}.zst")
             for query in {"text": "needle"}, {"text": "absent", "whole_words": 1}:
