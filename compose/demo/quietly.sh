@@ -10,8 +10,9 @@ topic_of() { printf %s "${1%%;*}" | tr -d '0-9' | md5sum | cut -c1-32; }
 show_log() {
     while IFS= read -r line; do
         case $line in
-        "aneld: output.txt "*)
-            cause=${line#aneld: }
+        # A node may warn about the file before it next writes, and exits.
+        "aneld: output.txt "* | *" W "*"/output.txt is missing"* | *" W "*"/output.txt was replaced"*)
+            cause="output.txt ${line#*output.txt }"
             advise "${cause%%[:.] *}. Run 'docker compose stop && docker compose up': the demo repairs it, or says why not" ;;
         "aneld: "*"anel repair"* | "aneld: "*"run anel reset"*) advise "$line" ;;
         *"; still trying") if ! was_said advice && is_first outage; then printf '%s\n' "$line"; fi ;;

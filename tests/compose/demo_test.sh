@@ -184,6 +184,10 @@ cp -r "$stage/original" "$ANEL_SHARED_DATA"
 start
 ends_with setup "the folder was copied.*no message was lost"
 [ -z "$(advice)" ] || fail "a repaired accident gets advice: $(advice)"
+# Whether a node warns before it exits depends on timing, so imitate two that do.
+said=$(ring run --rm --no-deps -T cluster_sync_1 /opt/demo/quietly.sh sh -c \
+    'printf "time W node 4: /ring/shared_data/output.txt %s: run anel repair --adopt\n" "is missing" "was replaced" >&2' 2>&1 </dev/null)
+[[ $said == *"output.txt is missing. Run "*"the demo repairs it"* && $said != *"anel repair"* ]] || fail "a warning's advice: $said"
 down
 : >"$output"
 up
