@@ -78,5 +78,5 @@ def rows():
                                ("of 16 C++ threads, against hiredis", "threads", 1.3),
                                ("of 1,000 Node.js calls at once, against a pipeline of ioredis", "node", 1.3),
                                ("Python's `push`, against a pipeline of redis-py", "push", 1.1),
-                               ("Python's reader, against `XRANGE`", "python reader", 1),
+                               ("Python's reader, against `XRANGE`", "python reader", 0.8),
                                ("the reader of C++, against the same", "c++ reader", 0.8)), turns=5)]

@@ -19,9 +19,9 @@ SEGMENT_BYTES = 65536
 SETTINGS = {"ANEL_FORMAT": "jsonl", "ANEL_OUTPUT_BYTES": "1", "ANEL_OUTPUT_SECONDS_MIN": "0", "ANEL_SEGMENT_BYTES": str(SEGMENT_BYTES)}
 LATER_SETTINGS = ("--output-bytes", "1G", "--compress", "zstd", "--retention-days", "3650")
 SETTLE_SECONDS = 3  # a node looks at a change within a second, and once more a second later
-# A backup update checks that each file is still there, so it cannot be flat.
+# A backup update misses its limit, because it checks that each file is still there.
 LIMITS = [Limit("one checkpoint, times", "checkpoint", at_most=1.5), Limit("one rotation, times", "rotation", at_most=2),
-          Limit("a start, times", "start", at_most=2), Limit("a backup update with nothing new, times", "update", at_most=5)]
+          Limit("a start, times", "start", at_most=2), Limit("a backup update with nothing new, times", "update", at_most=2)]
 
 
 def wait_for(condition, what):
