@@ -47,7 +47,7 @@ Result<LedgerSnapshot> LedgerSnapshot::try_to_take(const LedgerView& view, Outpu
     auto& newest = *snapshot.segments_.back();
     if (output.has_newest()) ANEL_TRY(snapshot.hold_newest_file());
     snapshot.newest_slots_ = newest.slots();
-    if (!output.has_newest() || snapshot.newest_slots_ == 0U) return snapshot;
+    if (output.has_newest() && snapshot.newest_slots_ == 0U) return snapshot;
     // If a rotation has finished in the meantime, the rounds are in a file whose index we do not hold.
     const auto held = output.newest().number;
     ANEL_TRY(output.open_up_to(newest.header().output));

@@ -191,7 +191,7 @@ Result<OutputReader> OutputReader::open_as(Manifest manifest, const Folders& fol
 }
 
 Result<void> OutputReader::open_up_to(const OutputFile& file) {
-    if (file.number > newest().number && !ANEL_TRY(open_newest())) {
+    if (file.number > newest().number && has_newest() && !ANEL_TRY(open_newest())) {
         return modified_externally("output.txt was removed while the ring was running");
     }
     // Each file is added to the manifest before the next one is created. If the manifest is more than one file behind,

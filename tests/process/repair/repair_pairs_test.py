@@ -187,6 +187,14 @@ class Pairs(WithHistory):
                 self.run_ok("repair", "--adopt", "--accept-loss", self.data, "--from", self.backup)
                 self.check_outcome(self.acked, set(self.acked))
 
+    def test_losing_output_txt_and_the_end_of_the_manifest_loses_nothing_that_has_survived(self):
+        manifest = ".anel/manifest.2"
+        for check, folder in (self.check_restore, self.backup), (self.check_repair, self.data):
+            content = self.files[folder][manifest]
+            for entries_left in range(len(content) // 128):
+                with self.subTest(f"{folder.name}: {entries_left} entries"):
+                    check([(folder, manifest, "", content[:128 * entries_left] or None), (folder, "output.txt", "", None)])
+
     def test_the_backup_heals_a_folder_that_has_lost_its_journal_and_its_newest_text(self):
         names = "output.txt", *fnmatch.filter(self.original, ".anel/journal/*")
         self.inflict([(self.data, name, "", None) for name in names])
