@@ -6,9 +6,9 @@ namespace anel {
 namespace {
 
 constexpr auto wrong_socket_hint =
-    "a connection closed during the handshake, so no messages were received from it. This is normal for a port probe. "
-    "If the client has a PAIR, SUB, PUSH or PUB socket, use REQ instead, or PUSH to anel send --pull (port 5555 in the "
-    "demo)";
+    "a connection closed without a complete handshake. This is normal for a port probe, or a client that speaks "
+    "ZMTP 2. If the client has a PAIR, SUB, PUSH or PUB socket, none of its messages were received: use REQ instead, "
+    "or PUSH to anel send --pull (port 5555 in the demo)";
 constexpr auto wrong_port_hint =
     "a connection closed during the handshake on the cluster port. This is normal for a port probe, or after a node "
     "was paused or killed. To send messages, connect a REQ socket to PORT";
@@ -66,7 +66,10 @@ void GuardedPort::read_events() {
                 if (is_public() && encrypted_)
                     refusal_ = "this ring needs a key, and the peer disconnected without presenting one";
                 break;
-            case ConnectionEvent::greeted: ungreeted_ -= std::min<std::size_t>(ungreeted_, 1); break;
+            case ConnectionEvent::greeted:
+                ungreeted_ -= std::min<std::size_t>(ungreeted_, 1);
+                greeted_serial_ = last_serial_;
+                break;
             case ConnectionEvent::failed: break;
         }
     }
@@ -105,8 +108,9 @@ void GuardedPort::closed(int descriptor) {
     const auto address = gone.mapped().serial <= confirmed_serial_ ? gone.mapped().address : unknown_address;
     // A peer with the wrong socket type disconnects during the handshake. libzmq does not report the reason, or which
     // connections have completed their handshakes, so we have to guess. Assume a wrong socket type if any handshake is
-    // unfinished and this peer never sent a message.
-    if (ungreeted_ > 0 && !guard_.has_spoken(descriptor)) {
+    // unfinished and this peer never sent a message. A message that is read after its connection has closed is credited
+    // to the descriptor's next user, so it counts only if a handshake has succeeded since this peer connected.
+    if (ungreeted_ > 0 && !(gone.mapped().serial <= greeted_serial_ && guard_.has_spoken(descriptor))) {
         --ungreeted_;
         if (is_public()) hint = wrong_socket_hint;
     }

@@ -71,6 +71,7 @@ private:
     std::size_t uncut_ = 0;
     std::size_t ungreeted_ = 0;  ///< how many connections have not finished their handshake
     std::uint64_t last_serial_ = 0;
+    std::uint64_t greeted_serial_ = 0;  ///< no later connection has finished its handshake
     /// Connections up to this serial number have a reliable `address`. We look up a peer's address by descriptor, so it
     /// could be wrong if the descriptor had already been closed and reused. libzmq reports a disconnect before closing
     /// the descriptor, so the address is confirmed once we have read all pending events without seeing one.

@@ -115,8 +115,10 @@ class Node(WithRing):
 
     def test_a_client_that_speaks_zmtp_2_can_write(self):
         greeting_of_dealer = b"\xff" + bytes(7) + b"\x01\x7f\x01\x05\x00\x00"
-        self.send_bytes(self.ring.nodes[0].port, greeting_of_dealer + b"\x00\x03old")
-        wait_until(lambda: self.stored() == [b"old"], "its message is stored")
+        with socket.create_connection(("127.0.0.1", self.ring.nodes[0].port), TIMEOUT) as peer:
+            peer.sendall(greeting_of_dealer + b"\x00\x03old")
+            wait_until(lambda: self.stored() == [b"old"], "its message is stored")
+        wait_until(lambda: "a client that speaks ZMTP 2" in self.ring.log_tail(0), "the warning allows for such a client")
 
     def test_a_sender_that_leaves_without_its_answers_causes_a_warning(self):
         def warnings():

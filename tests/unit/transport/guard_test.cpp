@@ -268,4 +268,20 @@ BOOST_AUTO_TEST_CASE(a_messages_source_address_is_known_even_after_its_connectio
     BOOST_TEST(without_ipv4_mapping(port.receive().value().address) == "127.0.0.2");
 }
 
+BOOST_AUTO_TEST_CASE(a_wrong_socket_type_gets_its_hint_after_a_message_that_was_read_late) {
+    zmq::context_t context;
+    Guard guard{{}};
+    std::atomic<std::uint64_t> connections{0};
+    auto socket = open_socket(context, SocketKind::client_port, 1000);
+    GuardedPort port{guard, context, socket, {"127.0.0.1", 0}, 10, &connections};
+    zmq::socket_t peer{context, zmq::socket_type::pair};
+    peer.set(zmq::sockopt::reconnect_ivl, -1);
+    // Any descriptor that the connection gets has delivered a message before.
+    for (int descriptor = 0; descriptor < 1024; ++descriptor) guard.heard(descriptor);
+    peer.connect(tcp_address("127.0.0.1", port.port()));
+    std::vector<std::string> lines;
+    testing::wait_until([&] { return !(lines = guard.refusals().take_lines()).empty(); });
+    BOOST_TEST(lines.front().contains("use REQ instead"));
+}
+
 BOOST_AUTO_TEST_SUITE_END()
