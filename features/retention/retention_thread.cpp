@@ -30,7 +30,7 @@ constexpr auto check_every = 5s;
 /// The pace of the background pass over the old files. At this pace, a year of daily files takes three minutes.
 constexpr auto review_every = 2s;
 constexpr std::uint64_t files_per_review = 4;
-/// In between, nothing in a node reads the manifest's old chunks, so this is when it notices damage to them.
+/// A rotation reads only the manifest's newest chunk, so this bounds how long damage to an older one goes unnoticed.
 constexpr auto reread_manifest_every = 5min;
 /// A grace period before we warn about deleted files that are still open. Nodes close such files within a second.
 constexpr auto closed_within = 5s;
