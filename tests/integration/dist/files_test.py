@@ -69,7 +69,8 @@ class Files(unittest.TestCase):
 
     def test_the_images_are_configured_as_in_the_dockerfile(self):
         dockerfile = (REPOSITORY / "compose" / "Dockerfile").read_text(encoding="utf-8").replace("\\\n", "")
-        lines = dict(re.findall(r"(?m)^(USER|ENV|HEALTHCHECK|CMD) (.*)", dockerfile))
+        stage = dockerfile.split(" AS runtime-base\n")[1].split("\nFROM ")[0]
+        lines = dict(re.findall(r"(?m)^(USER|ENV|HEALTHCHECK|CMD) (.*)", stage))
         for processor in PROCESSORS:
             extract(artefact(f"anel-*-image-{processor}.tar.gz"), self.folder)
             image = json.loads((self.folder / "config.json").read_bytes())
