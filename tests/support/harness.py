@@ -7,6 +7,7 @@ import pathlib
 import re
 import subprocess
 import sys
+import tempfile
 import time
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
@@ -26,7 +27,7 @@ class TimedOut(AssertionError):
 
 def run_captured(command, **options):
     """Like subprocess.run() with capture_output. Standard output is a file, with which a reader may save its position."""
-    with os.fdopen(os.memfd_create("output"), "r" if options.get("text") else "rb") as file:
+    with tempfile.TemporaryFile("w+" if options.get("text") else "w+b") as file:
         done = subprocess.run(command, check=False, **{"stdout": file, "stderr": subprocess.PIPE, "timeout": TIMEOUT} | options)
         if "stdout" not in options:
             file.seek(0)
