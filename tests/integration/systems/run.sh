@@ -88,11 +88,18 @@ if [ "$1" = conda ]; then
 elif [ "$1" = other ]; then
     case "$own" in bookworm) set -- trixie ;; *) set -- bookworm ;; esac
 fi
+
+# timed NAME COMMAND: runs the command within the root, and says how long it took.
+timed() {
+    local began=$SECONDS
+    say "$release: $1"
+    within "$2" && say "$release: $1 took $((SECONDS - began)) s"
+}
+
 failed=()
 for release; do
     prepare "$release"
-    say "$release: ./dev up"
-    if within "$first_ring" && say "$release: ./dev test" && within "ANEL_FAIL_ON_SKIP=1 ./dev test" &&
+    if timed "./dev up" "$first_ring" && timed "./dev test" "ANEL_FAIL_ON_SKIP=1 ./dev test" &&
         within --alone "$as_a_user ./dev test"; then
         say "$release: passed"
     else
