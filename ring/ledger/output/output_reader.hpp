@@ -95,8 +95,8 @@ public:
 
     /// Reopens output.txt if `file` is newer than the open file. This does not modify the folder, so it is safe for
     /// read-only callers.
-    /// Fails like open(), with `modified_externally` if output.txt is missing, or with `ledger_damaged` if the manifest
-    /// ends too early.
+    /// Fails like open(), with `modified_externally` if output.txt has disappeared since it was opened, or with
+    /// `ledger_damaged` if the manifest ends too early.
     [[nodiscard]] Result<void> open_up_to(const OutputFile& file);
     /// Closes all files that end at or before `offset`.
     void forget_below(std::uint64_t offset);
