@@ -23,6 +23,7 @@
 #include "common/files/io/durable_file.hpp"
 #include "common/files/io/env.hpp"
 #include "common/files/io/mapped_page.hpp"
+#include "common/files/io/mount_root.hpp"
 #include "common/files/users/permission_scope.hpp"
 #include "common/files/users/privilege.hpp"
 
@@ -63,7 +64,7 @@ Result<void> check_part(const Folders& folders, const std::filesystem::path& par
     struct statx status{};
     // The code that opens the file reports any error.
     if (::statx(AT_FDCWD, reached.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &status) != 0) return {};
-    if ((status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0) {
+    if (is_mount_root(status)) {
         return unusable(fmt::format("{} is a separate mount, but a ledger must be on one mount", part.string()),
                         fmt::format("mount the whole folder {} instead", folders.path.string()));
     }
@@ -100,8 +101,7 @@ std::vector<std::string> unusual_names(const std::filesystem::path& folder, bool
         if (entry->d_name[0] == '.' || (entry->d_type == DT_REG && !has_mounts)) continue;
         struct statx status{};
         if (::statx(::dirfd(listing), entry->d_name, AT_SYMLINK_NOFOLLOW, STATX_TYPE, &status) != 0) continue;
-        if (!S_ISREG(status.stx_mode) || (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)
-            names.emplace_back(entry->d_name);
+        if (!S_ISREG(status.stx_mode) || is_mount_root(status)) names.emplace_back(entry->d_name);
     }
     ::closedir(listing);
     return names;

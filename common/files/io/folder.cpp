@@ -11,6 +11,7 @@
 #include <cstdio>
 
 #include "common/files/io/fail_points.hpp"
+#include "common/files/io/mount_root.hpp"
 #include "common/files/io/system_calls.hpp"
 #include "common/files/users/permission_scope.hpp"
 #include "common/text/lines.hpp"
@@ -166,8 +167,7 @@ Result<void> Folder::check_access(const std::string& name, int access) const {
 bool Folder::is_mount(const std::string& name) const {
     const PermissionScope scope{user()};
     struct statx found{};
-    return ::statx(fd(), name.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &found) == 0 &&
-           (found.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+    return ::statx(fd(), name.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &found) == 0 && is_mount_root(found);
 }
 
 Result<std::vector<std::string>> Folder::names() const {
