@@ -94,6 +94,9 @@ ReadResult<bool> WordIndexer::index_one(FolderReader& reader, std::uint64_t file
     // An index reveals which words the archive contains, so it gets the archive's permissions.
     auto made = ANEL_TRY(
         NewFile::create_like(archive, words, {.kind = "words", .name = std::to_string(file), .sweeps = false}));
+    // An erasure replaces the archive, and then deletes its index and all temporary ones. The archive is therefore
+    // opened again now that our file exists, because an earlier descriptor may still have the erased words.
+    ANEL_TRY(reader.refresh());
     const auto append = [&](BytesView part) -> ReadResult<void> {
         const auto disk = disk_space_at(words);
         if (disk.available < disk.reserve() + part.size())
@@ -103,7 +106,9 @@ ReadResult<bool> WordIndexer::index_one(FolderReader& reader, std::uint64_t file
     };
     const auto crc = ANEL_TRY(make_word_index(reader, file, should_continue, append));
     ANEL_TRY(made.write({bytes_of(crc)}, 0, "words.write"));
-    ANEL_TRY(made.replace(std::to_string(file)));
+    const auto named = made.replace(std::to_string(file));
+    if (!named && named.error().error_number == ENOENT) return false;  // an erasure has deleted our file
+    ANEL_TRY(named);
     return true;
 }
 

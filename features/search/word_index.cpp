@@ -291,7 +291,10 @@ bool has_wrong_word_index(FolderReader& reader, std::uint64_t file) {
         return {};
     };
     if (!make_word_index(reader, file, [] { return true; }, compare)) return false;
-    return differs || at != stored->bytes || crc != stored->header.crc;
+    if (!differs && at == stored->bytes && crc == stored->header.crc) return false;
+    // An erasure may have changed the messages and deleted the index since it was opened.
+    const auto status = stored->file.status();
+    return !status || reader.folders().data.find_same(word_index_name(file), status->inode);
 }
 
 Result<std::vector<std::uint64_t>> list_word_indexes(const Folders& folders) {

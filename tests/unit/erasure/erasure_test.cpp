@@ -1,4 +1,4 @@
-// An erasure keeps each line's length, CRC and hash, and survives power cuts and a compressor that is paused anywhere.
+// An erasure keeps each line's length, CRC and hash, and survives power cuts and other work that is paused anywhere.
 #include <boost/test/unit_test.hpp>
 #include <random>
 #include <set>
@@ -10,6 +10,7 @@
 #include "features/reading/erased_text.hpp"
 #include "features/repair/verify/verify.hpp"
 #include "features/retention/compress.hpp"
+#include "features/retention/word_indexer.hpp"
 #include "features/signing/tree.hpp"
 #include "ring/core/output_format.hpp"
 #include "tests/unit/common/seed.hpp"
@@ -37,14 +38,14 @@ std::string line_of(std::uint64_t sequence, std::string_view payload) {
 
 /// File 1 has three messages, of which the second is the secret, and has left the journal.
 struct SecretLedger {
-    SecretLedger() {
+    explicit SecretLedger(std::string_view first = "innocent") {
         auto options = options_for(folder);
         options.format = OutputFormat::jsonl;
         const auto node = must_open(options);
         auto segment = must_grant(*node, 0).segment;
         for (std::uint64_t round = 1; round <= 4; ++round) {
             auto record = make_round(round);
-            record.text = line_of(round, round == 2 ? secret : "innocent");
+            record.text = line_of(round, round == 1 ? first : round == 2 ? secret : "innocent");
             must_append(*node, segment, record);
             must_sync(*node, segment, round);
             if (round == 3) segment = node->rotate(segment, {round}, 1).value();
@@ -62,7 +63,7 @@ bool has_secret(const std::filesystem::path& folder) {
         if (!data.find(name).value().is_regular()) continue;
         for (const bool is_archive : {false, true}) {
             auto stored = StoredText::of(data.open_file(name).value(), is_archive, 0).value();
-            Bytes text(4096);
+            Bytes text(2 * archive_frame_bytes);
             text.resize(stored.reader()(text, 0).value());
             if (as_text(text).find(secret) != std::string_view::npos) return true;
         }
@@ -70,14 +71,49 @@ bool has_secret(const std::filesystem::path& folder) {
     return false;
 }
 
+void check_intact(const std::filesystem::path& folder) {
+    BOOST_TEST(verify_ledger(folder, VerifyScope::all_of_any_copy).value().difference.value_or("") == "");
+}
+
 void check_erased(const std::filesystem::path& folder) {
     BOOST_TEST(!has_secret(folder));
-    BOOST_TEST(verify_ledger(folder, VerifyScope::all_of_any_copy).value().difference.value_or("") == "");
+    check_intact(folder);
 }
 
 void compress_all(const std::filesystem::path& folder) {
     Backoff backoff;
     BOOST_TEST(compress_rotated(folder, backoff).value().failed.empty());
+}
+
+void index_words(const std::filesystem::path& folder) {
+    const KnownLedger ledger{folder};
+    WordIndexer indexer{ledger};
+    indexer.add({1});
+    static_cast<void>(indexer.run(1, [] { return true; }));
+}
+
+using Work = std::function<void(const std::filesystem::path&)>;
+
+/// Does `work` again and again, each time on a new ledger. The secret is erased before its first file operation, before
+/// its second, and so on.
+void erase_at_each_step(const Work& work, const std::vector<Work>& preparations = {}) {
+    // Archives are read in parts, and this puts the secret into the second.
+    const std::string first(archive_frame_bytes, ' ');
+    for (int pause_at = 0, calls = 1; pause_at < calls; ++pause_at) {
+        BOOST_TEST_INFO_SCOPE("call " << pause_at);
+        const SecretLedger ledger{first};
+        for (const auto& prepare : preparations) prepare(ledger.folder.path());
+        calls = 0;
+        {
+            const Intercept pause{before_each([&](const FileCall&) {
+                if (calls++ != pause_at) return;
+                BOOST_TEST(erase_in_files(ledger.folder.path(), set_of("2"), no_progress).has_value());
+                BOOST_TEST(!has_secret(ledger.folder.path()));
+            })};
+            work(ledger.folder.path());
+        }
+        if (pause_at < calls) check_erased(ledger.folder.path());
+    }
 }
 
 }  // namespace
@@ -143,24 +179,14 @@ BOOST_AUTO_TEST_CASE(any_range_of_the_text_reads_as_it_does_after_an_erasure) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_compressor_that_is_paused_at_any_step_leaves_no_text) {
-    for (int pause_at = 0, calls = 1; pause_at < calls; ++pause_at) {
-        BOOST_TEST_INFO_SCOPE("call " << pause_at);
-        const SecretLedger ledger;
-        calls = 0;
-        {
-            bool is_erasing = false;
-            const Intercept pause{before_each([&](const FileCall&) {
-                if (is_erasing || calls++ != pause_at) return;
-                is_erasing = true;
-                BOOST_TEST(erase_in_files(ledger.folder.path(), set_of("2"), no_progress).has_value());
-                BOOST_TEST(!has_secret(ledger.folder.path()));
-                is_erasing = false;
-            })};
-            compress_all(ledger.folder.path());
-        }
-        if (pause_at < calls) check_erased(ledger.folder.path());
-    }
+BOOST_AUTO_TEST_CASE(a_compressor_that_is_paused_at_any_step_leaves_no_text) { erase_at_each_step(compress_all); }
+
+BOOST_AUTO_TEST_CASE(an_indexer_that_is_paused_at_any_step_leaves_no_index_of_the_erased_words) {
+    erase_at_each_step(index_words, {compress_all});
+}
+
+BOOST_AUTO_TEST_CASE(verify_reports_no_damage_if_it_is_paused_at_any_step) {
+    erase_at_each_step(check_intact, {compress_all, index_words});
 }
 
 BOOST_AUTO_TEST_CASE(an_erasure_can_be_repeated_after_a_power_cut_at_any_step) {
