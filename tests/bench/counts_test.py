@@ -13,7 +13,6 @@ import signal
 import struct
 import subprocess
 import tempfile
-import time
 import unittest
 
 from tests.bench.rings import Ring
@@ -66,39 +65,33 @@ class Counter:
         return sum(self.field(f"{tasks}/{task}/status", "voluntary_ctxt_switches") for task in os.listdir(tasks))
 
 
-class Tracer:
-    """Counts the system calls of all nodes while it is open. `calls`: how many, None where it is not allowed, as `refusal` says."""
+class NotTraced(Exception):
+    """Tracing is not allowed here."""
 
-    def __init__(self, ring):
-        self.pids = [node.process.pid for node in ring.nodes]
-        self.calls = None
-        self.refusal = ""
-        self.table = ""
 
-    def __enter__(self):
-        self.file = tempfile.NamedTemporaryFile(mode="r", suffix=".strace")
-        arguments = ["strace", "-c", "-f", "-o", self.file.name]
-        for pid in self.pids:
-            arguments += ["-p", str(pid)]
-        self.process = subprocess.Popen(arguments, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
-        wait_until(lambda: self.process.poll() is not None or self.traces_all(), "strace follows every thread")
-        return self
+def system_calls(ring, work, runs):
+    """Does the work several times, and returns the names of the system calls that all nodes made during each run."""
+    pids = [node.process.pid for node in ring.nodes]
 
-    def traces_all(self):
+    def traces_all():
         return all(Counter.field(f"/proc/{pid}/task/{task}/status", "TracerPid")
-                   for pid in self.pids for task in os.listdir(f"/proc/{pid}/task"))
+                   for pid in pids for task in os.listdir(f"/proc/{pid}/task"))
 
-    def __exit__(self, *_):
-        if self.process.poll() is None:
-            self.process.send_signal(signal.SIGINT)
-            self.process.wait(20)
-            self.table = self.file.read()
-            total = re.search(r"^\s*100\.00\s+\S+\s+(?:\S+\s+)?(\d+)\s+(?:\d+\s+)?total", self.table, re.MULTILINE)
-            self.calls = int(total.group(1))
-        else:
-            self.refusal = self.process.stderr.read().strip()
-        self.process.stderr.close()
-        self.file.close()
+    with tempfile.NamedTemporaryFile(mode="r", suffix=".strace") as trace, subprocess.Popen(
+            ["strace", "-f", "-e", "raw=all", "-o", trace.name, *(f"--attach={pid}" for pid in pids)],
+            stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as strace:
+        try:
+            wait_until(lambda: strace.poll() is not None or traces_all(), "strace follows every thread")
+            if strace.poll() is not None:
+                raise NotTraced(strace.stderr.read().strip())
+            calls = []
+            for _ in range(runs):
+                work()
+                calls.append(re.findall(r"^\d+ +(\w+)\(", trace.read(), re.MULTILINE))
+            return calls
+        finally:
+            strace.send_signal(signal.SIGINT)
+            strace.communicate(timeout=20)
 
 
 class Client:
@@ -151,25 +144,23 @@ class Counts(unittest.TestCase):
         cls.clients = [Client(cls.ring, node, f"counts-{node}") for node in (0, 2, 4)]
         push_batched(cls.clients, 4, BATCH)  # what happens once, at the beginning, is not what is counted
 
-    def counted(self, push, messages, runs=1):
-        """Per message: switches and bytes of the cheapest run, and system calls of further runs, which strace makes slow.
+    def counted(self, push, messages, runs, traced):
+        """Per message: switches and bytes of the cheapest run, and system calls of the cheapest of further runs. Those have
+        only `traced` messages, because strace makes them slow.
 
         Each node also rereads the end of output.txt once a second. That is no cost of a message, so it must not count
         when a run happens to include it."""
         counter = Counter(self.ring, self.counting)
         counts = [counter.now()]
         for _ in range(runs):
-            push()
+            push(messages)
             counts.append(counter.now())
         costs = {what: min(after[what] - before[what] for before, after in itertools.pairwise(counts)) / messages
                  for what in counts[0]}
-        with Tracer(self.ring) as tracer:
-            for _ in range(runs):
-                push()
-        if tracer.calls is None:
-            print("system calls are not counted:", tracer.refusal)
-        else:
-            costs["system calls"] = tracer.calls / (messages * runs)
+        try:
+            costs["system calls"] = min(map(len, system_calls(self.ring, lambda: push(traced), 30))) / traced
+        except NotTraced as refusal:
+            print("system calls are not counted:", refusal)
         print({what: round(cost, 2) for what, cost in costs.items()}, flush=True)
         return costs
 
@@ -183,25 +174,17 @@ class Counts(unittest.TestCase):
 
     def test_a_round_does_not_ask_for_the_times_of_files(self):
         """Since Linux 6.13 that makes a sync slower: see FileStatus in common/files/io/file_status.hpp."""
-        def trace(work):
-            with Tracer(self.ring) as tracer:
-                began = time.monotonic()
-                work()
-                took = time.monotonic() - began
-            if tracer.calls is None:
-                self.skipTest(tracer.refusal)
-            calls = {row[-1]: row[3] for row in map(str.split, tracer.table.splitlines())}
-            return int(calls.get("statx", 0)), sum(int(calls.get(name, 0)) for name in ("stat", "fstat", "newfstatat")), took
-
-        without_times, with_times, took = trace(lambda: push_single(self.clients[0], 400))
-        _, when_idle, _ = trace(lambda: time.sleep(took))  # nodes also check their folder every second
-        print(f"calls that ask for times, in {took:.1f} s: {with_times}; when idle: {when_idle}", flush=True)
-        self.assertGreaterEqual(without_times, 400)
-        self.assertLess(with_times - when_idle, 300)
+        try:
+            runs = system_calls(self.ring, lambda: push_single(self.clients[0], 4), 100)
+        except NotTraced as refusal:
+            self.skipTest(str(refusal))
+        self.assertGreaterEqual(sum(calls.count("statx") for calls in runs), 400)
+        # Nodes also check their folder every second, so only some runs have none.
+        self.assertIn(set(), [{"stat", "fstat", "newfstatat"} & set(calls) for calls in runs])
 
     def test_a_message_that_is_a_round_of_its_own_costs_no_more_than_its_bounds(self):
         push_single(self.clients[0], 20)  # moves the token to this client, which happens only once
-        costs = self.counted(lambda: push_single(self.clients[0], 20), 20, runs=20)
+        costs = self.counted(lambda messages: push_single(self.clients[0], messages), 20, runs=20, traced=5)
         self.check(costs, BOUNDS["single"])
         # The same counts, held against the other bounds: those do tell a ring that gathers nothing.
         costs.pop("bytes copied", None)  # depends on the number of hops instead
@@ -210,7 +193,9 @@ class Counts(unittest.TestCase):
             self.assertGreater(cost, BOUNDS["batched"][what], f"{what} in batches: the bound lets too much pass")
 
     def test_messages_in_batches_cost_no_more_than_their_bounds(self):
-        self.check(self.counted(lambda: push_batched(self.clients, 40, BATCH), 3 * 40 * BATCH), BOUNDS["batched"])
+        turn = len(self.clients) * BATCH
+        costs = self.counted(lambda messages: push_batched(self.clients, messages // turn, BATCH), 40 * turn, runs=1, traced=8 * turn)
+        self.check(costs, BOUNDS["batched"])
 
 
 if __name__ == "__main__":
