@@ -30,7 +30,7 @@ public:
 
     /// A compressor checks that its plain file still has its name just before it renames its temporary archive. Once
     /// both are gone, no archive with the old text can appear any more. An indexer creates its temporary file before it
-    /// opens the archive, so the same holds for a word index.
+    /// reads the archive, so the same holds for a word index.
     Result<void> erase(const ListedText& text, std::uint64_t bytes) {
         const auto number = text.file.number;
         ANEL_TRY(rewrite({folders_.data, rotated_name(number), bytes, is_backup_}, text));
