@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cctype>
 #include <csignal>
 #include <cstdlib>
@@ -16,9 +17,9 @@
 namespace anel::command {
 namespace {
 
-volatile std::sig_atomic_t signal_seen = 0;
+std::atomic<bool> signal_seen = false;  // the handler may run on any thread
 
-void remember(int) { signal_seen = 1; }
+void remember(int) { signal_seen = true; }
 
 void set_handler(int flags) {
     struct sigaction action{};
@@ -87,7 +88,7 @@ int fail(const char* command, const Error& error) {
     return fail(command, error, usage ? exit_usage : exit_incomplete);
 }
 
-bool signalled() { return signal_seen != 0; }
+bool signalled() { return signal_seen; }
 
 void catch_signals() { set_handler(0); }
 
