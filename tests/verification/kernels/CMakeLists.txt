@@ -5,4 +5,6 @@ anel_test(io_errors TIER release PACKAGES guest)
 anel_test(shares TIER release PACKAGES guest)
 anel_test(power_nats TIER release PACKAGES guest)
 # The NATS server in the emulated guest must answer in time for an election, which it cannot do beside other emulators.
-set_tests_properties(kernels.power_nats PROPERTIES RUN_SERIAL ON)
+if(TEST kernels.power_nats)  # not in sanitizer builds
+  set_tests_properties(kernels.power_nats PROPERTIES RUN_SERIAL ON)
+endif()
