@@ -12,6 +12,7 @@
 #include <deque>
 #include <fstream>
 #include <functional>
+#include <set>
 #include <thread>
 
 #include "client/tools/send/follow/follower.hpp"
@@ -106,6 +107,7 @@ class FollowFixture : public LogDisk {
 public:
     command::SendOptions options;
     std::vector<std::string> ledger;
+    std::set<std::string> unpacked;  ///< the messages that were read from archives
     std::string warning_text;
     std::string history;  ///< included in failure messages
     std::string journal;  ///< the contents of the state file
@@ -153,6 +155,8 @@ public:
         if (!lines->messages.empty()) {
             state_.batches.push_back(lines->batch);
             history += fmt::format("<{} to line {}> ", state_.files.at(lines->batch.file).name, lines->batch.end.lines);
+            if (state_.files.at(lines->batch.file).is_archive)
+                unpacked.insert(lines->messages.begin(), lines->messages.end());
         }
         save(lines->messages.empty() ? "" : lines->messages.back());
         in_flight_.insert(in_flight_.end(), lines->messages.begin(), lines->messages.end());

@@ -439,7 +439,7 @@ BOOST_AUTO_TEST_CASE(regression_seeds_raise_no_false_alarm) {
 }
 
 BOOST_AUTO_TEST_CASE(regression_seeds_produce_the_correct_warnings) {
-    for (const auto known : {745U, 1253U, 971517686U}) run_one_log(known);
+    for (const auto known : {745U, 1253U, 971517686U, 1918091163U}) run_one_log(known);
     for (const auto known : {27U, 2717U, 2957U, 3195U, 3392U, 971517317U}) run_many_logs(known);
 }
 

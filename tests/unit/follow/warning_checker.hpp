@@ -175,8 +175,14 @@ private:
             const auto& generation = generations.at(one->generation);
             const auto is_sent = [&](const std::string& line) { return has_sent(line); };
             const auto sent = static_cast<std::size_t>(std::ranges::count_if(generation.lines, is_sent));
+            // An archive takes over without a warning that says how many lines it skips.
+            const auto is_sent_plain = [&](const std::string& line) {
+                return is_sent(line) && (line == header_line || !fixture_.unpacked.contains(line));
+            };
+            const auto plain = static_cast<std::size_t>(std::ranges::count_if(generation.lines, is_sent_plain));
             const bool fits = lines_read == 0 ? !has_sent_from(one->generation)
-                                              : lines_read == sent || lines_read == generation.lines_before_copy;
+                                              : lines_read == sent || lines_read == plain ||
+                                                    lines_read == generation.lines_before_copy;
             return std::tuple{fits, !std::ranges::all_of(generation.unreported, is_sent),
                               generation.allows_loss_warning()};
         });
