@@ -5,7 +5,7 @@ if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
   # Most of the time that a file takes to compile goes into headers and templates that its neighbours have, too.
   option(CMAKE_UNITY_BUILD "Compile neighbouring files as one; off: file by file" ON)
 endif()
-project(anel VERSION 3.0.0 DESCRIPTION "A durable token ring on ZeroMQ" LANGUAGES C CXX)
+project(anel VERSION 4.0.0 DESCRIPTION "A durable token ring on ZeroMQ" LANGUAGES C CXX)
 if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
   set(CMAKE_BUILD_TYPE Release CACHE STRING "Release, Debug, RelWithDebInfo or MinSizeRel" FORCE)
 endif()

@@ -2,7 +2,7 @@
 #   g++ -std=c++23 push.cpp -o push $(pkg-config --cflags --libs anel)
 cmake_minimum_required(VERSION 4.4)
 project(anel_example LANGUAGES CXX)
-find_package(anel 3.0 REQUIRED)
+find_package(anel 4.0 REQUIRED)
 add_executable(push push.cpp)
 target_link_libraries(push PRIVATE anel::client)
 add_executable(read read.cpp)

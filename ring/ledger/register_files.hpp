@@ -10,7 +10,7 @@
 //     nodes 172.18.0.5:41873
 //     clients 172.18.0.5:5001
 //     key rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7
-//     version 3.0.0
+//     version 4.0.0
 //     protocols 11
 //     end
 //

@@ -7,7 +7,7 @@ from .outcome import Closed, Durable, Error, IdempotencyConflict, Lost, Refused,
 from .producer import Producer, Progress
 from .reader import Reader
 
-__version__ = "3.0.0"  # as in CMakeLists.txt
+__version__ = "4.0.0"  # as in CMakeLists.txt
 
 __all__ = [
     "Client", "Closed", "Durable", "Error", "IdempotencyConflict", "Lost", "Message", "Options", "Producer", "Progress",
