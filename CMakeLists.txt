@@ -150,7 +150,7 @@ if(ANEL_TESTS)
   add_dependencies(test_programs programs ${programs})
 endif()
 
-install(TARGETS ${anel_programs} RUNTIME COMPONENT programs)
+anel_install_programs(${anel_programs})
 if(ANEL_PACKAGING)
   add_subdirectory(programs/package)  # last: it packs what the others install
 endif()
