@@ -50,20 +50,22 @@ WallTime take_fraction(const char*& text, WallTime& unit) {
     return fraction;
 }
 
-/// Returns the first and the last second at which local clocks show this time.
-std::pair<WallTime, WallTime> local_seconds(const std::tm& typed) {
-    std::array<WallTime, 2> seconds{};
-    std::array<bool, 2> exists{};
-    for (const std::size_t is_summer : {0U, 1U}) {
+/// Returns the first and the last second at which local clocks show this time, or nullopt if mktime() cannot tell.
+std::optional<std::pair<WallTime, WallTime>> local_seconds(const std::tm& typed) {
+    std::vector<WallTime> exact;
+    std::optional<WallTime> skipped;
+    for (const int is_summer : {0, 1}) {
         auto fields = typed;
-        fields.tm_isdst = static_cast<int>(is_summer);
-        seconds.at(is_summer) = std::mktime(&fields);
-        exists.at(is_summer) = fields.tm_hour == typed.tm_hour && fields.tm_min == typed.tm_min;
+        fields.tm_isdst = is_summer;
+        const WallTime seconds = std::mktime(&fields);
+        // Some versions of glibc fail if the zone has no such season. A whole minute is never -1.
+        if (seconds == -1) continue;
+        if (fields.tm_hour == typed.tm_hour && fields.tm_min == typed.tm_min) exact.push_back(seconds);
+        else skipped = std::max(skipped.value_or(seconds), seconds);
     }
-    if (exists[0] && exists[1]) return std::minmax(seconds[0], seconds[1]);
+    if (!exact.empty()) return std::minmax(exact.front(), exact.back());
     // If the clocks skip this time, it is read as if they had not changed yet.
-    const WallTime only = exists[0] ? seconds[0] : exists[1] ? seconds[1] : std::max(seconds[0], seconds[1]);
-    return {only, only};
+    return skipped.transform([](WallTime seconds) { return std::pair{seconds, seconds}; });
 }
 
 /// Parses a date with an optional time and zone. The default zone is local time.
@@ -83,7 +85,9 @@ std::optional<TypedTime> parse_date(const std::string& typed) {
         return std::nullopt;
     const WallTime offset = std::exchange(fields.tm_sec, 0) - fields.tm_gmtoff;
     const WallTime utc = has_zone ? ::timegm(&fields) : 0;
-    const auto [first, last] = has_zone ? std::pair{utc, utc} : local_seconds(fields);
+    const auto seconds = has_zone ? std::pair{utc, utc} : local_seconds(fields);
+    if (!seconds || utc == -1) return std::nullopt;
+    const auto [first, last] = *seconds;
     return TypedTime{(first + offset) * second_us + fraction,
                      ((has_time ? last : first) + offset) * second_us + fraction + unit};
 }

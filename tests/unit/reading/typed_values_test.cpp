@@ -9,6 +9,12 @@
 #include "common/cli/quantity.hpp"
 #include "features/reading/commands/time_text.hpp"
 
+/// While this is true, mktime() fails when it is asked for summer time. So does that of glibc 2.31 in a zone that has none.
+bool mktime_lacks_summer = false;
+extern "C" std::time_t mktime(std::tm* fields) noexcept {
+    return mktime_lacks_summer && fields->tm_isdst > 0 ? -1 : ::timelocal(fields);
+}
+
 namespace anel::command {
 namespace {
 
@@ -36,6 +42,17 @@ TypedTime typed(std::string_view text, WallTime now = boxing_day_noon) {
 }  // namespace
 
 BOOST_FIXTURE_TEST_SUITE(typed_values, InLisbon)
+
+BOOST_AUTO_TEST_CASE(a_failure_of_mktime_is_not_a_time) {
+    set_zone("UTC");
+    mktime_lacks_summer = true;
+    for (const std::string text : {"2026-12-26", "2026-12-26 14:00", "1960-01-01 00:00:00"}) {
+        const auto [first, end] = typed(text);
+        const auto [first_in_utc, end_in_utc] = typed(text + " UTC");
+        BOOST_TEST((first != 0 && first == first_in_utc && end == end_in_utc), text);
+    }
+    mktime_lacks_summer = false;
+}
 
 BOOST_AUTO_TEST_CASE(a_time_may_be_spelled_as_common_programs_print_it) {
     for (const auto* text :
