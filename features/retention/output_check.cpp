@@ -25,17 +25,22 @@ Result<std::optional<IndexEntry>> first_changed(DurableRounds& rounds, Round fro
 
 std::string OutputCheck::run() {
     const auto changed_at = change_time(Folder::open(ledger_.folder).value_or(Folder{}), output_name);
+    if (rounds_ && rounds_->is_stale()) rounds_.reset();  // also in an idle ring, which would keep deleted files open
     if (!gate_.opens(changed_at, std::chrono::steady_clock::now()) && fault_.empty()) return {};
     auto fault = find_fault();
+    if (fault && fault->empty()) rounds_->close_files();
+    else rounds_.reset();  // the next run confirms a fault on its own
     // Other errors are not about output.txt, and the node or its readers report them.
     if (!fault) fault = fault.error().code == ErrorCode::modified_externally ? fault.error().message() : "";
     return std::exchange(fault_, *fault) == *fault ? fault_ : "";
 }
 
 Result<std::string> OutputCheck::find_fault() {
-    DurableRounds rounds{ANEL_TRY(open_to_read(ledger_))};
+    auto opened = ANEL_TRY(open_to_read(ledger_));
+    ANEL_TRY(check_files(opened.folders, opened.file, opened.output));
+    if (!rounds_ || rounds_->output().identity() != opened.output.identity()) rounds_.emplace(std::move(opened));
+    auto& rounds = *rounds_;
     const auto& output = rounds.output();
-    ANEL_TRY(check_files(rounds.ledger().folders, rounds.ledger().file, output));
     ANEL_TRY(rounds.refresh(Evidence::counters));
     const Round last = rounds.last_round();
     if (changed_) changed_ = ANEL_TRY(first_changed(rounds, changed_->round, std::min(changed_->round, last)));

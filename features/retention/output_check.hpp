@@ -5,8 +5,7 @@
 #include <string>
 
 #include "features/retention/change_gate.hpp"
-#include "ring/ledger/index/round_index.hpp"
-#include "ring/ledger/opened_ledger.hpp"
+#include "ring/ledger/durable_rounds.hpp"
 
 namespace anel {
 
@@ -27,6 +26,8 @@ private:
 
     const KnownLedger& ledger_;
     ChangeGate<std::int64_t> gate_;
+    /// Kept between runs, because finding the last round anew means reading the whole journal.
+    std::optional<DurableRounds> rounds_;
     std::optional<IndexEntry> changed_;  ///< a round with wrong text, which may no longer be near the end
     std::string fault_;                  ///< what the last run found
 };

@@ -6,13 +6,14 @@ which stands beside them: lower them when the ring gets better. System calls are
 not allowed, that part is left out, and said so. Allocations and copies are counted by bench_counting.so, which the nodes load.
 """
 
-import itertools
+import math
 import os
 import re
 import signal
 import struct
 import subprocess
 import tempfile
+import time
 import unittest
 
 from tests.bench.rings import Ring
@@ -33,6 +34,8 @@ BOUNDS = {
     "batched": {"system calls": 0.6, "bytes written": 450,  # counted: 0.27, 249
                 "allocations": 0.6, "bytes copied": 1900},  # counted: 0.3, 951
 }
+# What all five nodes may spend on their periodic checks in each second, on top of that.
+PER_SECOND = {"system calls": 2000, "bytes written": 200, "allocations": 5000, "bytes copied": 100_000}
 
 
 class Counter:
@@ -44,11 +47,14 @@ class Counter:
 
     def now(self):
         counts = {"switches": sum(self.switches(pid) for pid in self.pids),
-                  "bytes written": sum(self.field(f"/proc/{pid}/io", "wchar") for pid in self.pids)}
+                  "bytes written": self.io("wchar")}
         if self.counting:
             sums = [struct.unpack("QQ", self.page(pid)) for pid in self.pids]
             counts["allocations"], counts["bytes copied"] = map(sum, zip(*sums))
         return counts
+
+    def io(self, name):
+        return sum(self.field(f"/proc/{pid}/io", name) for pid in self.pids)
 
     def page(self, pid):
         with open(os.path.join(self.counting, str(pid)), "rb") as file:
@@ -144,33 +150,25 @@ class Counts(unittest.TestCase):
         cls.clients = [Client(cls.ring, node, f"counts-{node}") for node in (0, 2, 4)]
         push_batched(cls.clients, 4, BATCH)  # what happens once, at the beginning, is not what is counted
 
-    def counted(self, push, messages, runs, traced):
-        """Per message: switches and bytes of the cheapest run, and system calls of the cheapest of further runs. Those have
-        only `traced` messages, because strace makes them slow.
-
-        Each node also rereads the end of output.txt once a second. That is no cost of a message, so it must not count
-        when a run happens to include it."""
+    def check(self, push, messages, traced, bounds):
+        """Counts switches and bytes in one run, and system calls in another. That has only `traced` messages, because strace
+        makes it slow. Returns the costs of each message."""
         counter = Counter(self.ring, self.counting)
-        counts = [counter.now()]
-        for _ in range(runs):
-            push(messages)
-            counts.append(counter.now())
-        costs = {what: min(after[what] - before[what] for before, after in itertools.pairwise(counts)) / messages
-                 for what in counts[0]}
+        began, before = time.monotonic(), counter.now()
+        push(messages)
+        runs = {what: (count - before[what], messages, time.monotonic() - began) for what, count in counter.now().items()}
+        report_figure("switches for each message", runs.pop("switches")[0] / messages)
         try:
-            costs["system calls"] = min(map(len, system_calls(self.ring, lambda: push(traced), 30))) / traced
+            began = time.monotonic()
+            runs["system calls"] = len(system_calls(self.ring, lambda: push(traced), 1)[0]), traced, time.monotonic() - began
         except NotTraced as refusal:
             print("system calls are not counted:", refusal)
+        costs = {what: total / count for what, (total, count, _) in runs.items()}
         print({what: round(cost, 2) for what, cost in costs.items()}, flush=True)
+        for what, (total, count, seconds) in runs.items():
+            self.assertLessEqual(total, bounds[what] * count + PER_SECOND[what] * math.ceil(seconds), what)
+            self.assertGreater(total, 0, what)
         return costs
-
-    def check(self, costs, bounds):
-        for what, cost in costs.items():
-            if what == "switches":
-                report_figure("switches for each message", cost)
-            else:
-                self.assertLessEqual(cost, bounds[what], f"{what} for each message")
-            self.assertGreater(cost, 0, what)
 
     def test_a_round_does_not_ask_for_the_times_of_files(self):
         """Since Linux 6.13 that makes a sync slower: see FileStatus in common/files/io/file_status.hpp."""
@@ -184,18 +182,33 @@ class Counts(unittest.TestCase):
 
     def test_a_message_that_is_a_round_of_its_own_costs_no_more_than_its_bounds(self):
         push_single(self.clients[0], 20)  # moves the token to this client, which happens only once
-        costs = self.counted(lambda messages: push_single(self.clients[0], messages), 20, runs=20, traced=5)
-        self.check(costs, BOUNDS["single"])
+        costs = self.check(lambda messages: push_single(self.clients[0], messages), 2000, 1000, BOUNDS["single"])
         # The same counts, held against the other bounds: those do tell a ring that gathers nothing.
         costs.pop("bytes copied", None)  # depends on the number of hops instead
-        del costs["switches"]
         for what, cost in costs.items():
             self.assertGreater(cost, BOUNDS["batched"][what], f"{what} in batches: the bound lets too much pass")
 
     def test_messages_in_batches_cost_no_more_than_their_bounds(self):
         turn = len(self.clients) * BATCH
-        costs = self.counted(lambda messages: push_batched(self.clients, messages // turn, BATCH), 40 * turn, runs=1, traced=8 * turn)
-        self.check(costs, BOUNDS["batched"])
+        self.check(lambda messages: push_batched(self.clients, messages // turn, BATCH), 200 * turn, 100 * turn, BOUNDS["batched"])
+
+
+class QuietRing(unittest.TestCase):
+    def test_light_traffic_does_not_make_the_nodes_reread_an_aged_journal(self):
+        with Ring(BINARIES, nodes=2, settings={"ANEL_TOKEN_TIMEOUT_MS": "10000"}) as ring:
+            ring.wait_healthy()
+            counter, client = Counter(ring, None), Client(ring, 0, "quiet")
+            began, before = time.monotonic(), counter.io("rchar")
+            for _ in range(300):
+                push_batched([client], 1, BATCH)
+            journal_bytes = 300 * BATCH * len(PAYLOAD)
+            for _ in range(12):
+                push_single(client, 1)
+                time.sleep(0.5)  # the pace of the traffic
+            read_by_each = (counter.io("rchar") - before) / len(ring.nodes)
+            print(f"each node has read {read_by_each:.0f} bytes, with {journal_bytes} bytes of messages in the journal")
+            # A node reads each record once, and the end of output.txt every second.
+            self.assertLess(read_by_each, 2 * journal_bytes + (time.monotonic() - began) * 256 * 1024)
 
 
 if __name__ == "__main__":
