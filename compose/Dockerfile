@@ -23,10 +23,11 @@ RUN apt-get update \
     && rm -rf /var/lib/apt/lists/*
 ARG UID=1000
 ARG GID=1000
-# -o allows numbers that another user or group of the image has already.
+# -o allows numbers that another user or group of the image has already. With /etc/anel-image, a node insists on a volume.
 RUN groupadd -o -g "$GID" anel \
     && useradd -o -u "$UID" -g "$GID" -d / -M -s /usr/sbin/nologin anel \
-    && install -d -o "$UID" -g "$GID" /shared_data
+    && install -d -o "$UID" -g "$GID" /shared_data \
+    && touch /etc/anel-image
 # `as-owner PATH COMMAND...` lets root become the owner of PATH and drop all rights. It is for folders of the host, whose
 # owner some desktops let nobody change.
 RUN printf '%s\n' '#!/bin/sh -e' 'user=$(stat -c %u "$1") group=$(stat -c %g "$1"); shift' \

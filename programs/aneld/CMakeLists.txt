@@ -4,7 +4,7 @@ add_library(ring_daemon STATIC daemon.cpp cursor_checks.cpp disk_watch.cpp disk_
 # These two libraries use each other. They are apart only because `ring_daemon` is optimized more.
 target_link_libraries(ring_daemon PUBLIC ring_driver ring_shared ring_node)
 
-target_sources(ring_node PRIVATE run_node.cpp backend/folder_backend.cpp)
+target_sources(ring_node PRIVATE container_volume.cpp run_node.cpp backend/folder_backend.cpp)
 
-add_executable(aneld main.cpp cached_pid.cpp)
+add_executable(aneld main.cpp)
 target_link_libraries(aneld PRIVATE ring_node)

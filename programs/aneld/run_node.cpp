@@ -23,6 +23,7 @@
 #include "features/settings/ledger_settings.hpp"
 #include "features/settings/memory.hpp"
 #include "features/settings/own_address.hpp"
+#include "programs/aneld/container_volume.hpp"
 #include "programs/aneld/daemon.hpp"
 #include "programs/aneld/heap.hpp"
 #include "programs/aneld/nats/health_monitor.hpp"
@@ -317,6 +318,7 @@ ExitStatus run_with_restarts(const Settings& settings, MakeBackend make_backend)
 
 ExitStatus run_node(const Settings& settings, MakeBackend make_backend) {
     const PrivilegeGuard guard;
+    if (const auto kept = check_is_on_volume(settings.data); !kept) return exit_status_of(kept.error());
     const auto entered = enter_data_folder(settings.data);  // must run before any thread starts
     if (!entered) return exit_status_of(entered.error());
     keep_others_out_like(settings.data);

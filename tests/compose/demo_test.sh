@@ -228,4 +228,14 @@ stop
 # By the program in the image: it runs as the owner of the files, and where no host can see them as well.
 docker run --rm -v "$ANEL_SHARED_DATA:/shared_data:ro" -u "$ANEL_UID:$ANEL_GID" "$ANEL_DEMO_IMAGE" anel verify /shared_data ||
     fail "anel verify finds a difference"
+
+# The image's node refuses a folder that would vanish with its container, and each way out leads out.
+code=0
+said=$(timeout 60 docker run --rm --network none "$ANEL_DEMO_IMAGE" 2>&1) || code=$?
+if [ "$code" -ne 12 ] || ! grep -qF -- "-v NAME:/shared_data" <<<"$said"; then fail "without a volume: exit code $code: $said"; fi
+for mount in "-v /shared_data" "$(grep -o -- '--tmpfs [^ ]*' <<<"$said")" "-v /shared_data -e ANEL_DATA=/shared_data/below"; do
+    # shellcheck disable=SC2086,SC2016  # several options; the container's shell expands the rest
+    timeout 120 docker run --rm --network none $mount "$ANEL_DEMO_IMAGE" sh -c \
+        'mkdir -p "$ANEL_DATA"; aneld & anel send --timeout 100 stored' >/dev/null || fail "a node with $mount stores nothing"
+done
 say "passed"

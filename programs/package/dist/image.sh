@@ -26,6 +26,7 @@ gather_files() {
     install -d -m 1777 "$files"/{tmp,var/tmp}
     printf '%s\n' root:x:0:0::/:/bin/sh anel:x:1000:1000::/:/bin/false >"$files/etc/passwd"
     printf '%s\n' root:x:0: anel:x:1000: >"$files/etc/group"
+    touch "$files/etc/anel-image" # a node then insists on a volume
 
     # shellcheck disable=SC2086  # several flags
     "$triplet-gcc" --sysroot="$sysroot" -O2 -s $link_flags "$here/as_owner.c" -o "$files/usr/local/bin/as-owner"

@@ -1,0 +1,34 @@
+#include "programs/aneld/container_volume.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <system_error>
+
+#include "common/files/io/mount_root.hpp"
+
+namespace anel {
+
+Result<void> check_is_on_volume(const std::filesystem::path& data_folder) {
+    // Other containers, such as those of CI jobs, may be meant to lose their data.
+    if (::access("/etc/anel-image", F_OK) != 0) return {};
+    const auto is_mounted = [](const std::filesystem::path& path) {
+        struct statx status{};
+        return ::statx(AT_FDCWD, path.c_str(), 0, 0, &status) == 0 && is_mount_root(status);
+    };
+    std::error_code error;
+    const auto folder = std::filesystem::canonical(data_folder, error);
+    // Opening the folder reports that error. An old kernel does not tell what is mounted.
+    if (error || !is_mounted("/proc")) return {};
+    for (auto path = folder; path.has_relative_path(); path = path.parent_path()) {
+        if (is_mounted(path)) return {};
+    }
+    return failure(
+        ErrorCode::folder_unusable,
+        fmt::format("{} is not on a volume, so its messages would vanish with this container", folder.string()),
+        fmt::format("add -v NAME:{0} to the container, or --tmpfs {0}:mode=1777 for a test", folder.string()));
+}
+
+}  // namespace anel
