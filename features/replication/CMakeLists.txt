@@ -7,8 +7,8 @@ target_sources(ring_node PRIVATE cluster_health.cpp)
 target_sources(ring_replication PRIVATE
   warnings.cpp log/log_entry.cpp log/log_ledger.cpp log/log_ledger_trust.cpp log/log_search.cpp
   log/recent_rounds.cpp log/round_parts.cpp replica/find_start.cpp replica/local_replica.cpp replica/own_log.cpp
-  replica/refetch.cpp replica/replica_thread.cpp shared/key_sync.cpp shared/reader_homes.cpp shared/shared_rotation.cpp
-  nats/nats_text.cpp)
+  replica/refetch.cpp replica/replica_thread.cpp shared/deletion_mark.cpp shared/key_sync.cpp shared/reader_homes.cpp
+  shared/shared_rotation.cpp nats/nats_text.cpp)
 target_sources(anel-extras PRIVATE commands/check_ledger.cpp)
 
 find_path(NATS_INCLUDE_DIR nats/nats.h)

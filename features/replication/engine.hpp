@@ -35,6 +35,7 @@ struct Engine {
     std::unique_ptr<SharedValue> keys;      ///< the client keys (features/keys/key_set.hpp)
     std::unique_ptr<SharedValue> rotation;  ///< the rotation policy (shared_rotation.hpp)
     std::unique_ptr<SharedValue> readers;   ///< the locations of named readers (reader_homes.hpp)
+    std::unique_ptr<SharedValue> deleted;   ///< which folders have deleted messages (deletion_mark.hpp)
     std::shared_ptr<Warnings> warnings;
     std::shared_ptr<void> watch;  ///< polls the servers for warnings until it is destroyed
     AskReplicas ask_replicas;

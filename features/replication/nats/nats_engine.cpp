@@ -140,6 +140,7 @@ Result<Engine> open_engine(const EngineAddress& address, const std::optional<Log
     engine.keys = std::make_unique<NatsValue>(second, address, about.start.id, "");
     engine.rotation = std::make_unique<NatsValue>(second, address, about.start.id, "-rotation");
     engine.readers = std::make_unique<NatsValue>(second, address, about.start.id, "-readers");
+    engine.deleted = std::make_unique<NatsValue>(second, address, about.start.id, "-deleted");
     engine.watch = std::make_shared<std::jthread>(watch_servers(second, address, servers.by_name(), gate));
     engine.ask_replicas = [second] {
         const auto info = second->recent_log_info();

@@ -13,6 +13,7 @@
 #include "features/replication/replica/own_log.hpp"
 #include "features/replication/replica/refetch.hpp"
 #include "features/replication/replica/replica_folder.hpp"
+#include "features/replication/shared/deletion_mark.hpp"
 #include "features/replication/shared/key_sync.hpp"
 #include "features/replication/shared/reader_homes.hpp"
 #include "features/replication/shared/shared_rotation.hpp"
@@ -47,6 +48,7 @@ public:
         ANEL_TRY(open_ledger(options));
         awaited_ = "the servers of ANEL_LEDGER to confirm its node id";
         self_ = ANEL_TRY(engine_.nodes->take_id(settings_.id));
+        deletion_watch_ = mark_deletions(*engine_.deleted, replica_->folders(), self_);
         awaited_ = "the ring's keys, from the servers of ANEL_LEDGER";
         key_sync_ = ANEL_TRY(
             KeySync::start(*engine_.keys, {.folder = settings_.data, .self = self_, .warnings = engine_.warnings}));
@@ -136,6 +138,17 @@ private:
         return {};
     }
 
+    /// Waits for the servers as long as it takes, as the other steps of the start do.
+    Result<void> check_may_start_empty() {
+        awaited_ = "the servers of ANEL_LEDGER to tell whether other machines have deleted messages";
+        for (;; std::this_thread::sleep_for(std::chrono::milliseconds{200})) {
+            const auto checked = check_may_fetch_all(*engine_.deleted, *engine_.nodes, engine_.start.id);
+            const bool is_unknown = !checked && checked.error().code == ErrorCode::unreachable;
+            engine_.warnings->set("deletions", is_unknown ? std::optional{checked.error()} : std::nullopt);
+            if (!is_unknown) return checked;
+        }
+    }
+
     /// Opens the replica, connects to the servers, and catches up with the log.
     Result<void> open_ledger(const LedgerOptions& options) {
         const auto own = ANEL_TRY(LocalReplica::id_of(options.folder).map_error(with_hint_for_replica));
@@ -155,6 +168,7 @@ private:
         engine_ = ANEL_TRY(open_own_log(engine_address_of(settings_), replica.get(), options.format));
         replica_options.id = engine_.start.id;
         replica_options.format = engine_.format;
+        if (!replica || replica->round() == Round{}) ANEL_TRY(check_may_start_empty());
         if (!replica) replica = ANEL_TRY(LocalReplica::open(replica_options));
         rotation_ = ANEL_TRY(rotation_of_ring(*engine_.rotation, replica->folders()));
         replica_ = replica.get();
@@ -173,6 +187,7 @@ private:
     std::unique_ptr<LogLedger> ledger_;
     LocalReplica* replica_ = nullptr;  ///< owned by the ledger
     Engine engine_;                    ///< without its log, which the ledger has taken
+    std::jthread deletion_watch_;
     std::unique_ptr<KeySync> key_sync_;
     std::optional<ReaderHomes> reader_homes_;
     std::optional<RegisterFiles> in_folder_;

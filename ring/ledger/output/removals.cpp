@@ -11,11 +11,6 @@
 #include "ring/ledger/output/output_reader.hpp"
 
 namespace anel {
-namespace {
-
-constexpr const char* removals_folder = "removed";
-
-}  // namespace
 
 Result<std::optional<std::uint64_t>> removed_up_to(const Folder& anel) {
     const auto folder = ANEL_TRY(anel.open_folder(removals_folder));

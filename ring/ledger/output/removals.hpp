@@ -17,6 +17,8 @@ namespace anel {
 
 class OutputReader;
 
+inline constexpr const char* removals_folder = "removed";
+
 /// Returns nullopt if the ledger has no such record.
 /// @param anel  the ledger's folder
 [[nodiscard]] Result<std::optional<std::uint64_t>> removed_up_to(const Folder& anel);
