@@ -29,6 +29,9 @@ constexpr std::uint64_t replicated_bytes = std::uint64_t{256 + 16 + 48} << 20U;
 constexpr std::size_t own_files = 448;
 constexpr std::size_t connections_least = 64;
 
+/// A replica has a second table, for its checkpoints.
+std::uint64_t bytes_per_key(const NodeConfig& node) { return node.remote_ledger ? 2 * 80 : 80; }
+
 }  // namespace
 
 /// For example, with 256 MiB and default settings, 32 MiB are held in reserve and the node itself needs 137 MiB. That
@@ -54,11 +57,17 @@ Result<void> share_memory(Settings& settings) {
     const auto for_clients = settings.cut_above_bytes - own;
     settings.connections = for_clients / 2 / connection_bytes;
     node.clients = clients_per_connection * settings.connections;
+    // The table of keys is rarely full while all connections are, so they share this memory. The guard has the last word.
+    node.idempotency.keys_affordable = for_clients / 4 * 3 / bytes_per_key(node);
     node.pending_bytes = std::max<std::uint64_t>(client.window_bytes, for_clients / 24);
     // An accepted message uses twice its size in memory until it is written.
     const auto for_connections = for_clients / 2 + for_clients / 2 / readers_part;
     settings.unread_bytes = for_clients - for_connections - 2 * node.pending_bytes;
     return {};
+}
+
+std::uint64_t least_memory_with_keys(const NodeConfig& node, std::size_t keys) {
+    return idle_bytes + keys * bytes_per_key(node) + for_clients_least / 2;
 }
 
 Result<std::size_t> connections_that_fit() {

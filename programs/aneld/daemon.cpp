@@ -7,6 +7,7 @@
 #include "common/os/clock.hpp"
 #include "common/os/log.hpp"
 #include "features/keys/one_time_key.hpp"
+#include "features/settings/memory.hpp"
 #include "ring/core/version.hpp"
 
 namespace anel {
@@ -50,6 +51,7 @@ Daemon::Daemon(Parts parts, const History& history)
 // --- the loop ------------------------------------------------------------------------------------
 
 ExitStatus Daemon::run() {
+    allow_memory_for_keys();
     reload_keys();
     step(Ticked{});
     while (!exit_) {
@@ -253,6 +255,7 @@ void Daemon::publish() {
     progress_.update(steady_now());
     if (check_progress_at_ <= steady_now()) {
         check_progress();
+        allow_memory_for_keys();
         heap_.trim_if_quiet();
     }
     observer_.observe(parts_.transport.counters(), steady_now());
@@ -264,6 +267,11 @@ void Daemon::publish() {
         const auto for_all = report();
         for (auto& request : parts_.report_requests.take()) request.set_value(for_all);
     }
+}
+
+/// Disconnecting clients would free no key.
+void Daemon::allow_memory_for_keys() {
+    parts_.transport.guard().allow_at_least(least_memory_with_keys(settings_.node, node_.status().idempotency_keys));
 }
 
 void Daemon::publish_durable_round() {

@@ -81,6 +81,7 @@ private:
     ActionOutcome perform(Action& action) override;
     /// Also reloads the rotation policy.
     Result<void> check_folder() override;
+    void drop_keys() override { node_.drop_keys(); }
     /// Adds to a reply what the core does not know.
     void complete(ReplyClient& action) const;
     /// Appends an explanation to a disk-full message if old files cannot be deleted because a reader still needs them.
@@ -100,6 +101,7 @@ private:
     /// Runs after each cycle, and updates the feed, the warnings, the log and the metrics.
     void publish();
     /// Tells the feed the last durable round. The value survives a view change, but not a lasting loss of the ring.
+    void allow_memory_for_keys();
     void publish_durable_round();
     [[nodiscard]] Report report();
 

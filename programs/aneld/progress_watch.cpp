@@ -40,6 +40,14 @@ void ProgressWatch::poll(const std::optional<ReplicaProgress>& replica) {
             "failover. "
             "Raise ANEL_SESSIONS on all nodes, and have short-lived clients end their sessions");
     }
+    if (status.refuses_keys) {
+        warnings_.push_back(
+            fmt::format("messages with new idempotency keys get busy, because the table has room for {} keys in two "
+                        "minutes. Send bulk "
+                        "loads in a session{}",
+                        std::min(keys_.keys_max, keys_.keys_affordable),
+                        keys_.keys_affordable < keys_.keys_max ? ", or raise ANEL_MEMORY_BYTES on all nodes" : ""));
+    }
     for (const auto& line : warnings_) {
         if (std::ranges::count(before, line) == 0) log_warning("{}", line);
     }

@@ -1,4 +1,4 @@
-// Warns when a node works, but too slowly or close to its session limit. The warnings never affect its readiness.
+// Warns when a node works, but too slowly or close to a limit. The warnings never affect its readiness.
 #pragma once
 
 #include <deque>
@@ -20,6 +20,7 @@ public:
         : node_{node},
           self_{config.self},
           sessions_max_{config.sessions},
+          keys_{config.idempotency},
           hop_delay_{hop_delay},
           slow_servers_{std::move(slow_servers)} {}
 
@@ -38,6 +39,7 @@ private:
     const Node& node_;
     NodeId self_;
     std::size_t sessions_max_;
+    IdempotencyLimits keys_;
     Duration hop_delay_;
     SlowAcks acks_;
     std::function<std::string()> slow_servers_;

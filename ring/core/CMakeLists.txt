@@ -1,7 +1,7 @@
 # The protocol as a pure state machine: no socket, file, clock, thread or randomness of its own.
 add_library(ring_core STATIC
-  clients/answers.cpp clients/clients.cpp clients/hellos.cpp clients/keyed_requests.cpp clients/known_clients.cpp
-  clients/pushes.cpp clients/request_queue.cpp idempotency_table.cpp recent_keys.cpp
+  clients/answers.cpp clients/clients.cpp clients/hellos.cpp clients/key_admission.cpp clients/keyed_requests.cpp
+  clients/known_clients.cpp clients/pushes.cpp clients/request_queue.cpp idempotency_table.cpp recent_keys.cpp
   membership/calling.cpp membership/membership.cpp node.cpp output_format.cpp sessions.cpp
   token/results.cpp token/round_builder.cpp token/round_writer.cpp token/rounds.cpp token/strict_ring.cpp
   token/token_handler.cpp token/token_passing.cpp token/waking.cpp

@@ -86,11 +86,14 @@ enum class Mode {
 };
 [[nodiscard]] constexpr std::string_view name_of(Mode mode) { return mode == Mode::strict ? "strict" : "fast"; }
 
-/// What the ledger remembers of idempotency keys (see IdempotencyTable). These must be equal on all nodes.
+/// What the ledger remembers of idempotency keys (see IdempotencyTable). All but `keys_affordable` must be equal on
+/// all nodes.
 struct IdempotencyLimits {
     std::size_t keys_min = 100'000;             ///< the last keys, which always stay
     Duration window = std::chrono::minutes{2};  ///< every key stays for this long
     std::size_t keys_max = 2'000'000;           ///< the most keys that all senders together can store in one window
+    /// A node with little memory refuses new keys beyond this number. It still remembers all that other nodes store.
+    std::size_t keys_affordable = SIZE_MAX;
 };
 
 struct NodeConfig {

@@ -44,14 +44,19 @@ const StoredKey* IdempotencyTable::find(const KeyDigest& digest) const {
     return first == end ? nullptr : &std::prev(end)->key;
 }
 
+std::size_t IdempotencyTable::room() const {
+    const auto most = std::min(limits_.keys_max, limits_.keys_affordable);
+    return most - std::min(most, recent_.size());
+}
+
 bool IdempotencyTable::has_room_for(const KeyDigest& digest, std::size_t reserved) const {
     if (!digest.is_repeatable()) return true;
-    const auto room = limits_.keys_max - std::min(limits_.keys_max, recent_.size() + reserved);
+    const auto left = room() - std::min(room(), reserved);
     const auto found = clients_.find(digest.client);
-    if (found == clients_.end()) return room > 0;
+    if (found == clients_.end()) return left > 0;
     const auto& client = found->second;
     const auto scope = client.scopes.find(client.counted_as(digest.scope));
-    return client.recent < 16 * room && (scope == client.scopes.end() || scope->second.recent < 8 * room);
+    return client.recent < 16 * left && (scope == client.scopes.end() || scope->second.recent < 8 * left);
 }
 
 SharedQueue<StoredKey> IdempotencyTable::all() const {
@@ -81,7 +86,7 @@ void IdempotencyTable::add(std::span<const StoredKey> keys, Instant now) {
 /// The last key counts as new. The ages of the others come from the times of their rounds, without any step that could
 /// be a jump of the clock.
 void IdempotencyTable::reset(const Snapshot& snapshot, Instant now) {
-    *this = IdempotencyTable{limits_, seed_};
+    clear();
     recent_ = RecentKeys{seed_, in_order(snapshot.keys)};
     const auto& keys = recent_.all();
     const auto step_to = [&](std::size_t index) {

@@ -40,6 +40,8 @@ public:
     }
     /// Returns false while the table is certain to have every key that was ever added.
     [[nodiscard]] bool may_forget() const { return places_ >= limits_.keys_min; }
+    /// Returns how many more keys this node accepts from all senders together, until some expire.
+    [[nodiscard]] std::size_t room() const;
     /// Returns true if the sender of this key may add it. A scope may have eight times as many recent keys as the table
     /// has room for, and a client sixteen times, so neither can fill the table (see may_add_session()).
     /// @param reserved  room that is not available
@@ -51,6 +53,7 @@ public:
 
     /// Adds the keys of a round, except those that nobody can repeat.
     void add(std::span<const StoredKey> keys, Instant now);
+    void clear() { *this = IdempotencyTable{limits_, seed_}; }
     void reset(const Snapshot& snapshot, Instant now);
     /// Forgets a limited number of keys that are no longer recent.
     void expire(Instant now);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <string>
 #include <tuple>
@@ -169,6 +170,10 @@ struct History {
     /// True if the journal has so many segments that a checkpoint is needed. This can happen in an idle ring too,
     /// because every epoch creates a segment.
     bool has_many_segments = false;
+    /// Takes the place of a large `snapshot`, so that a running node can free its own table of keys before it reads
+    /// this one. The Driver calls it.
+    std::function<Result<Snapshot>()> read_snapshot{};
+    Round snapshot_round{};  ///< the round of the snapshot that `read_snapshot` returns
 };
 
 /// A new epoch. The ledger grants each epoch to only one candidate.

@@ -81,6 +81,8 @@ public:
         context_.config.rotation = rotation;
     }
 
+    void drop_keys() { context_.keys.clear(); }
+
     [[nodiscard]] std::optional<Instant> next_wakeup() const {
         if (membership_.phase() == Phase::stopped) return std::nullopt;
         auto soonest = membership_.next_wakeup();
@@ -119,7 +121,8 @@ public:
                     context_.sessions.resumable_since(context_.now.wall_us - context_.config.session_idle_us),
                 .early_eviction_at = context_.early_eviction_at,
                 .idempotency_keys = context_.keys.size(),
-                .idempotency_window = idempotency_window()};
+                .idempotency_window = idempotency_window(),
+                .refuses_keys = clients_.refuses_keys()};
     }
 
     [[nodiscard]] NodeWaits waits() const {
@@ -454,6 +457,7 @@ Node::~Node() = default;
 Actions Node::step(const Input& input, Moment now) { return body_->step(input, now); }
 std::optional<Instant> Node::next_wakeup() const { return body_->next_wakeup(); }
 void Node::set_rotation(const OutputRotation& rotation) { body_->set_rotation(rotation); }
+void Node::drop_keys() { body_->drop_keys(); }
 NodeStatus Node::status() const { return body_->status(); }
 NodeWaits Node::waits() const { return body_->waits(); }
 std::optional<Round> Node::durable_round() const { return body_->durable_round(); }

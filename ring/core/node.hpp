@@ -59,6 +59,7 @@ struct NodeStatus {
     std::size_t idempotency_keys = 0;
     /// Every sender's idempotency keys that are younger than this are remembered. Only set once the table has filled up.
     std::optional<std::chrono::seconds> idempotency_window{};
+    bool refuses_keys = false;  ///< a sender gets `busy` because the table has no room for its idempotency keys
 };
 
 /// What a node is waiting for.
@@ -84,6 +85,9 @@ public:
 
     /// Applies a new rotation policy. This may change next_wakeup().
     void set_rotation(const OutputRotation& rotation);
+
+    /// Frees the table of idempotency keys. The next input must bring a snapshot that is newer than the last applied round.
+    void drop_keys();
 
     /// Copies the view, so avoid calling this for every message.
     [[nodiscard]] NodeStatus status() const;

@@ -31,9 +31,20 @@ Result<void> Driver::take_inputs() {
         actions_.clear();
         performed_ = 0;
         if (inputs_.empty()) return {};
+        if (auto* granted = std::get_if<Granted>(&inputs_.front())) ANEL_TRY(complete(granted->history));
+        if (auto* caught_up = std::get_if<CaughtUp>(&inputs_.front())) ANEL_TRY(complete(caught_up->history));
         actions_ = host_.step_core(inputs_.front());
         inputs_.pop_front();
     }
+}
+
+/// This is the one read for which the loop waits. The core must not take a step between losing its keys and getting the
+/// new ones, and indexing them takes longer than reading them.
+Result<void> Driver::complete(History& history) {
+    if (!history.read_snapshot || history.snapshot_round <= node_.status().tip.round) return {};
+    host_.drop_keys();
+    history.snapshot = ANEL_TRY(history.read_snapshot());
+    return {};
 }
 
 Result<void> Driver::end_cycle(Instant now) {

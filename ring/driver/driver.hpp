@@ -35,6 +35,8 @@ public:
         [[nodiscard]] virtual ActionOutcome perform(Action& action) = 0;
         /// Fails if the data folder was moved or replaced, because readers would not see the messages that we ack.
         [[nodiscard]] virtual Result<void> check_folder() = 0;
+        /// May call Node::drop_keys(), to save memory.
+        virtual void drop_keys() {}
     };
 
     Driver(Host& host, const Node& node, LedgerQueue& ledger, LedgerAnswers& answers)
@@ -58,6 +60,8 @@ public:
 private:
     /// Steps the core until no input or action is left.
     [[nodiscard]] Result<void> take_inputs();
+    /// Reads the snapshot that the ledger has left unread.
+    [[nodiscard]] Result<void> complete(History& history);
     [[nodiscard]] Result<void> perform(Action& action);
     [[nodiscard]] Result<void> perform_on_ledger(Action& action);
     [[nodiscard]] Result<void> check_folder();

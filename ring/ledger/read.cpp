@@ -31,6 +31,13 @@ Result<History> FileLedger::read(Round applied) {
             Round from = applied;
             // A starting node uses the checkpoint even if the journal is complete, because that is faster.
             auto lowest = applied.value == 0 ? std::nullopt : ANEL_TRY(segment_after(applied));
+            if (const auto large =
+                    lowest || applied.value == 0 ? std::nullopt : ANEL_TRY(newest_if_large(folders_, id()));
+                large && large->mark.round > applied) {
+                from = history.snapshot_round = large->mark.round;
+                lowest = large->mark.segment;
+                history.read_snapshot = large->read;
+            }
             if (!lowest) {
                 auto checkpoint = ANEL_TRY(newest_checkpoint(folders_, id()));
                 if (checkpoint && checkpoint->mark.round > applied) {

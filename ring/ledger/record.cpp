@@ -78,6 +78,7 @@ std::optional<Record> decode_changes(BytesView bytes) {
         for (auto& run : change.runs) run = reader.number<SequenceRun>();
         record.changes.push_back(std::move(change));
     }
+    record.keys.reserve(reader.left() / (sizeof(StoredKey) - sizeof StoredKey::hash));
     while (reader.left() > 0) record.keys.push_back(read_without_hash<StoredKey>(reader));
     if (!reader.done()) return std::nullopt;
     return record;

@@ -134,6 +134,7 @@ public:
 
     void check_invariants() const;
     [[nodiscard]] std::vector<Connection> unanswered_texts() const { return keyed_.unanswered_texts(); }
+    [[nodiscard]] bool refuses_keys() const { return keyed_.refuses_keys(); }
 
 private:
     /// How this node will confirm that its tables are up to date with a remote ledger. Only one check runs at a time.

@@ -87,7 +87,7 @@ void KeyedRequests::accept(const ClientArrived& arrived, const Request& request,
     const auto* stored = context_.keys.find(request->digest);
     if (!stored && !queue_.has_capacity(request->share, frame.size()))
         return refuse(*request, RejectCode::busy, refusal_text::busy);
-    if (!stored && !context_.keys.has_room_for(request->digest))
+    if (!stored && !admission_.admit(request->digest, arrived.sender, request->id.client_id))
         return refuse(*request, RejectCode::busy, no_room_text);
     const auto wait = rates_.take(arrived.sender, arrived.rate, arrived.frame.size(), context_.now.steady);
     if (wait.count() > 0) return refuse(*request, RejectCode::busy, refusal_text::over_rate(arrived, wait));
@@ -195,6 +195,7 @@ void KeyedRequests::refuse_untaken(const Pending& pending, bool disk_full) {
     // The writer's table may be a little fuller than ours.
     const bool lacks_room =
         !context_.keys.has_room_for(pending.keyed->digest, context_.config.idempotency.keys_max / 10);
+    if (lacks_room && !disk_full) admission_.note_refusal(pending.keyed->digest);
     if (disk_full) refuse(*pending.keyed, RejectCode::disk_full, refusal_text::no_space);
     else if (lacks_room) refuse(*pending.keyed, RejectCode::busy, no_room_text);
     else refuse(*pending.keyed, RejectCode::unknown, "the round's writer left the message out; try another node");

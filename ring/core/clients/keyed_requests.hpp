@@ -7,6 +7,7 @@
 
 #include "common/protocol/text_options.hpp"
 #include "ring/core/clients/answers.hpp"
+#include "ring/core/clients/key_admission.hpp"
 #include "ring/core/clients/polls.hpp"
 #include "ring/core/clients/rates.hpp"
 #include "ring/core/clients/request_queue.hpp"
@@ -51,6 +52,7 @@ public:
     void refuse_all(const Refusal& refusal);
     /// Returns the sender of each plain text that has not been answered.
     [[nodiscard]] std::vector<Connection> unanswered_texts() const;
+    [[nodiscard]] bool refuses_keys() const { return admission_.is_refusing(); }
 
 private:
     using Request = std::shared_ptr<KeyedRequest>;
@@ -77,6 +79,7 @@ private:
     void drop_settled();
 
     Context& context_;
+    KeyAdmission admission_{context_};
     KnownClients& known_;
     RequestQueue& queue_;
     Answers& answers_;

@@ -32,9 +32,12 @@ struct CheckpointHeader {
     std::uint64_t gaps = 0;
 };
 
+constexpr std::size_t part_bytes = 256 * 1024;
+constexpr std::size_t entry_bytes_max = 1024;  ///< an upper bound for a session with its client id, or for a key
+constexpr std::uint64_t large_checkpoint_bytes = 16 * 1024 * 1024;
+
 /// Passes the body to `take` in parts, so that a large table of keys is never in memory twice.
 Result<void> encode_body(const Snapshot& snapshot, const std::function<Result<void>(BytesView)>& take) {
-    constexpr std::size_t part_bytes = 256 * 1024;
     Bytes part;
     ByteWriter writer{part};
     for (const auto& [client, session] : snapshot.sessions) {
@@ -51,21 +54,34 @@ Result<void> encode_body(const Snapshot& snapshot, const std::function<Result<vo
     return take(part);
 }
 
-std::optional<Snapshot> decode_body(const CheckpointHeader& header, BytesView body) {
-    if (body.size() != header.body_bytes || crc32c(body) != header.body_crc || header.sessions > body.size()) {
-        return std::nullopt;
-    }
+/// Reads the body in parts, like encode_body(). Returns nullopt if it is damaged.
+Result<std::optional<Snapshot>> read_body(const File& file, const CheckpointHeader& header, std::uint64_t offset) {
     Snapshot snapshot{
         .round = header.end.round, .sequence = header.end.sequence, .wall_us = header.end.wall_us, .sessions = {}};
-    snapshot.sessions.reserve(header.sessions);
-    ByteReader reader{body};
-    for (std::uint64_t index = 0; index < header.sessions && reader.ok(); ++index) {
-        std::string client{reader.short_text()};
-        snapshot.sessions.emplace_back(std::move(client), from_stored(reader.number<StoredSession>()));
+    std::uint32_t crc = 0;
+    Bytes buffer;
+    for (const auto end = offset + header.body_bytes; offset < end;) {
+        buffer.resize(std::min<std::uint64_t>(part_bytes, end - offset));
+        if (ANEL_TRY(file.read(buffer, offset)) != buffer.size()) return std::nullopt;
+        // An entry that the end of this part may have cut is left for the next part.
+        const std::size_t rest = offset + buffer.size() < end ? entry_bytes_max : 0;
+        ByteReader reader{buffer};
+        while (reader.ok() && reader.left() > rest) {
+            if (snapshot.sessions.size() < header.sessions) {
+                std::string client{reader.short_text()};
+                snapshot.sessions.emplace_back(std::move(client), from_stored(reader.number<StoredSession>()));
+            } else if (reader.left() == sizeof snapshot.window_start_us) {
+                snapshot.window_start_us = reader.number<WallTime>();
+            } else {
+                snapshot.keys.push_back(reader.number<StoredKey>());
+            }
+        }
+        if (!reader.ok()) return std::nullopt;
+        const auto used = BytesView{buffer}.first(buffer.size() - reader.left());
+        crc = crc32c(used, crc);
+        offset += used.size();
     }
-    while (reader.ok() && reader.left() >= sizeof(StoredKey)) snapshot.keys.push_back(reader.number<StoredKey>());
-    if (reader.left() > 0) snapshot.window_start_us = reader.number<WallTime>();
-    if (!reader.done()) return std::nullopt;
+    if (crc != header.body_crc || snapshot.sessions.size() != header.sessions) return std::nullopt;
     return snapshot;
 }
 
@@ -93,9 +109,7 @@ Result<std::optional<Checkpoint>> read_one(const File& handle, LedgerId ledger, 
     if (want == Want::mark) return Checkpoint{.mark = mark, .snapshot = {}};
     const std::uint64_t body_offset = sizeof header + gaps.size();
     if (status.bytes < body_offset || status.bytes - body_offset != header.body_bytes) return std::nullopt;
-    Bytes body(header.body_bytes);
-    const auto got = ANEL_TRY(handle.read(body, body_offset));
-    auto snapshot = decode_body(header, BytesView{body}.first(got));
+    auto snapshot = ANEL_TRY(read_body(handle, header, body_offset));
     if (!snapshot) return std::nullopt;
     return Checkpoint{.mark = mark, .snapshot = std::move(*snapshot)};
 }
@@ -146,6 +160,20 @@ Result<std::optional<Checkpoint>> newest_checkpoint(const Folders& folders, Ledg
 
 Result<std::optional<Checkpoint>> read_checkpoint(const File& file, LedgerId ledger, Round round) {
     return read_one(file, ledger, round.value, Want::sessions);
+}
+
+Result<std::optional<UnreadCheckpoint>> newest_if_large(const Folders& folders, LedgerId ledger) {
+    const auto mark = ANEL_TRY(newest_mark(folders, ledger));
+    if (!mark) return std::nullopt;
+    const auto file = std::make_shared<File>(ANEL_TRY(folders.checkpoint.open_file(std::to_string(mark->round.value))));
+    if (!file->valid() || ANEL_TRY(file->status()).bytes < large_checkpoint_bytes) return std::nullopt;
+    const auto read = [file, ledger, round = mark->round,
+                       damaged = checkpoint_is_damaged(folders)]() -> Result<Snapshot> {
+        auto checkpoint = ANEL_TRY(read_checkpoint(*file, ledger, round));
+        if (!checkpoint) return damaged;
+        return std::move(checkpoint->snapshot);
+    };
+    return UnreadCheckpoint{*mark, read};
 }
 
 Result<std::optional<CheckpointMark>> newest_mark(const Folders& folders, LedgerId ledger) {

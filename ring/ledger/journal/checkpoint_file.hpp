@@ -41,6 +41,13 @@ struct Checkpoint {
 [[nodiscard]] Result<std::optional<Checkpoint>> newest_checkpoint(const Folders& folders, LedgerId ledger);
 /// Reads an open checkpoint. Returns nullopt if it is damaged. Fails like newest_checkpoint().
 [[nodiscard]] Result<std::optional<Checkpoint>> read_checkpoint(const File& file, LedgerId ledger, Round round);
+/// A checkpoint that is open, but whose sessions and keys have not been read.
+struct UnreadCheckpoint {
+    CheckpointMark mark;
+    std::function<Result<Snapshot>()> read;  ///< fails like newest_checkpoint(), or with `ledger_damaged`
+};
+/// Returns the newest checkpoint only if it has more keys than a quiet ring keeps. Fails like newest_checkpoint().
+[[nodiscard]] Result<std::optional<UnreadCheckpoint>> newest_if_large(const Folders& folders, LedgerId ledger);
 /// Like newest_checkpoint(), but does not read the sessions.
 /// Fails like newest_checkpoint().
 [[nodiscard]] Result<std::optional<CheckpointMark>> newest_mark(const Folders& folders, LedgerId ledger);

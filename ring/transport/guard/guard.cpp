@@ -109,12 +109,13 @@ milliseconds Guard::check_handshakes() {
 }
 
 milliseconds Guard::check_memory() {
+    const auto limit = std::max<std::uint64_t>(bounds_.memory_bytes, least_bytes_);
     auto resident = resident_bytes();
-    if (resident > bounds_.memory_bytes) {
+    if (resident > limit) {
         malloc_trim(0);  // return unused memory to the kernel, which may save us from disconnecting clients
         resident = resident_bytes();
     }
-    const bool had_too_much = std::exchange(has_too_much_, resident > bounds_.memory_bytes);
+    const bool had_too_much = std::exchange(has_too_much_, resident > limit);
     if (has_too_much_ && !had_too_much) {
         for (auto* port : ports_) cut_ += port->is_public() ? port->cut_unauthenticated(std::nullopt) : 0;
         if (Clock::now() < stranger_cut_at_ + bounds_.time_to_free) return bounds_.time_to_free;
@@ -123,7 +124,7 @@ milliseconds Guard::check_memory() {
         cut_at_ = Clock::now();
         for (auto* port : ports_) cut_ += port->is_public() ? port->cut_all() : 0;
     }
-    const auto capacity = has_too_much_ ? 0 : bounds_.memory_bytes - resident;
+    const auto capacity = has_too_much_ ? 0 : limit - resident;
     return std::clamp(milliseconds{capacity / bytes_per_millisecond}, check_soonest, check_latest);
 }
 

@@ -51,6 +51,8 @@ public:
     void heard(int descriptor) { has_spoken(descriptor).store(true, std::memory_order_relaxed); }
     [[nodiscard]] GuardCounters counters() const { return {.refused = refused_, .cut = cut_}; }
     [[nodiscard]] std::uint64_t memory_bytes() const { return bounds_.memory_bytes; }
+    /// Raises the memory limit to this size, if the process needs that much whatever its clients do.
+    void allow_at_least(std::uint64_t bytes) { least_bytes_ = bytes; }
     /// Shared by all ports, so that each address is logged only once.
     [[nodiscard]] RefusalLog& refusals() { return refusals_; }
 
@@ -71,6 +73,7 @@ private:
 
     ClientBounds bounds_;
     std::vector<std::atomic<bool>> spoken_;  ///< indexed by descriptor
+    std::atomic<std::uint64_t> least_bytes_{0};
     std::atomic<std::uint64_t> refused_{0};
     std::atomic<std::uint64_t> cut_{0};
     RefusalLog refusals_;

@@ -18,6 +18,7 @@ anel_test(strict_mode SANITIZED)
 anel_test(clocks TIER full PACKAGES libfaketime)  # a sanitizer has to be loaded before libfaketime
 anel_test(disk_errors TIER full SANITIZED)
 anel_test(full_disk TIER full SANITIZED PACKAGES filesystems)
+anel_test(full_key_table TIER full)  # a sanitizer multiplies the memory
 anel_test(journal TIER full SANITIZED)
 anel_test(lost_volume TIER full SANITIZED PACKAGES filesystems)
 anel_test(permissions)

@@ -298,6 +298,62 @@ BOOST_FIXTURE_TEST_CASE(a_sender_without_room_is_busy_but_its_repeats_and_other_
     BOOST_TEST(answers() == "ERR busy;OK 1;OK 91;");
 }
 
+BOOST_FIXTURE_TEST_CASE(without_client_keys_a_bulk_load_leaves_room_for_quiet_senders, KeyedFixture) {
+    context.config.idempotency = {.keys_min = 10, .keys_affordable = 9000};
+    context.keys = IdempotencyTable{context.config.idempotency};
+    std::size_t number = 0;
+    const auto stores = [&](const std::string& connection, const std::string& client_id) {
+        const auto before = context.tip.sequence;
+        arrive(connection,
+               Blob::of(encode_keyed_push(client_id, 1, {"", std::to_string(++number), 0, ""}, {{0, "x"}})));
+        run();
+        take_replies();
+        return context.tip.sequence > before;
+    };
+    BOOST_TEST(!clients.refuses_keys());
+    while (stores("bulk", "bulk")) {
+    }
+    BOOST_TEST(context.keys.size() == 8000U);
+    BOOST_TEST(clients.refuses_keys());
+    BOOST_TEST(!stores("reconnected", "bulk"));
+    BOOST_TEST(!stores("bulk", "renamed"));
+
+    for (int count = 0; count < 50; ++count) BOOST_TEST(stores("shop", "shop"));
+    // Each newcomer that floods gets a part of what is left, so there is always room for one more.
+    for (const auto* flood : {"a", "b", "c", "d", "e"}) {
+        while (stores(flood, flood)) {
+        }
+    }
+    ask("key=plain", "text", Sender::at("script"));
+    run();
+    BOOST_TEST(answers().starts_with("OK"));
+
+    context.now.steady += std::chrono::minutes{1};
+    BOOST_TEST(clients.refuses_keys());
+    context.now.steady += std::chrono::minutes{2};
+    while (context.keys.next_expiry()) context.keys.expire(context.now.steady);
+    BOOST_TEST(!clients.refuses_keys());
+    BOOST_TEST(stores("bulk", "bulk"));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_client_key_gains_nothing_by_new_connections, KeyedFixture) {
+    context.config.idempotency = {.keys_min = 10, .keys_affordable = 900};
+    context.keys = IdempotencyTable{context.config.idempotency};
+    for (int number = 0; number < 900; ++number) {
+        clients.arrived({connection_of(std::to_string(number)), Blob::copy("x"), Sender::with_key("alice"), 0,
+                         Blob::copy(fmt::format("key={}", number))});
+        run();
+    }
+    BOOST_TEST(context.keys.size() == 800U);
+}
+
+BOOST_AUTO_TEST_CASE(a_node_remembers_more_keys_than_it_can_afford_to_accept) {
+    IdempotencyTable table{{.keys_min = 10, .keys_affordable = 20}};
+    for (std::uint64_t id = 1; id <= 100; ++id) table.add(std::array{numbered_key(id)}, {});
+    BOOST_TEST(table.size() == 100U);
+    BOOST_TEST(!table.has_room_for(numbered_key(101, 3).digest));
+}
+
 BOOST_AUTO_TEST_CASE(a_merged_result_gives_each_member_only_the_keys_that_it_lacks) {
     const auto result_of = [](std::uint64_t round) {
         return RoundResult{{1}, {round}, {round}, 1, 0, 0, {}, 1, {numbered_key(round)}};

@@ -3,6 +3,7 @@
 #include <sys/wait.h>
 #include <boost/test/unit_test.hpp>
 #include <fstream>
+#include <random>
 
 #include "features/repair/verify/verify.hpp"
 #include "tests/unit/error_text.hpp"
@@ -95,6 +96,26 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_keeps_the_start_of_the_idempotency_window) {
     const auto read = newest_checkpoint(folders, ledger->id()).value().value().snapshot;
     BOOST_TEST((read.keys == written.snapshot.keys));
     BOOST_TEST(read.window_start_us == 77);
+}
+
+BOOST_AUTO_TEST_CASE(a_checkpoint_is_read_in_parts_wherever_they_cut_its_entries) {
+    const TestFolder folder;
+    auto ledger = must_open(options_for(folder));
+    auto folders = open_folder_to_read(options_for(folder).folder).value();
+    BOOST_REQUIRE(open_inner_folders(folders).value());
+    std::mt19937_64 random{1};
+    for (std::uint64_t round = 1; round <= 20; ++round) {
+        Checkpoint written{.mark = {}, .snapshot = make_snapshot(round)};
+        written.mark.round = {round};
+        for (auto count = random() % 4000; count > 0; --count)
+            written.snapshot.sessions.emplace_back(std::string(1 + random() % 255, 'a'), SessionEntry{});
+        for (auto count = random() % 8000; count > 0; --count) written.snapshot.keys.push_back({{random()}, {}, 1, {}});
+        written.snapshot.window_start_us = static_cast<WallTime>(round % 2);
+        BOOST_REQUIRE(write_checkpoint(folders, ledger->id(), written).has_value());
+        const auto read = newest_checkpoint(folders, ledger->id()).value().value().snapshot;
+        BOOST_TEST((read.sessions == written.snapshot.sessions && read.keys == written.snapshot.keys));
+        BOOST_TEST(read.window_start_us == written.snapshot.window_start_us);
+    }
 }
 
 BOOST_AUTO_TEST_CASE(a_node_that_was_paused_during_trimming_catches_up_from_the_checkpoint) {
