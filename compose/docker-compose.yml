@@ -179,7 +179,7 @@ services:
     ports: ["127.0.0.1:${ANEL_HOST_GATEWAY_PORT:-8090}:8090"]
 
   prometheus:
-    image: prom/prometheus:v2.53.0
+    image: prom/prometheus:v3.17.0
     profiles: [observe]
     # Only the owner of the shared folder and root can read the token of the nodes' metrics.
     user: "0:0"
@@ -192,7 +192,7 @@ services:
   # Anybody who can reach the port can look at it. The password of `admin` is Grafana's default until somebody changes
   # it.
   grafana:
-    image: grafana/grafana:11.1.0
+    image: grafana/grafana:13.4.1
     profiles: [observe]
     environment:
       GF_AUTH_ANONYMOUS_ENABLED: "true"

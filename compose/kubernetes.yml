@@ -262,7 +262,7 @@ spec:
         - name: ROUTES
           value: '["nats://route:$(NATS_PASSWORD)@anel-nats-0.anel-nats:6222", "nats://route:$(NATS_PASSWORD)@anel-nats-1.anel-nats:6222",
             "nats://route:$(NATS_PASSWORD)@anel-nats-2.anel-nats:6222"]'
-        image: nats:2.15
+        image: nats:2.15.4
         name: nats
         readinessProbe:
           httpGet:

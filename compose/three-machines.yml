@@ -7,7 +7,7 @@
 # or newer.
 
 x-nats: &nats
-  image: ${ANEL_NATS_IMAGE:-nats:2.15}
+  image: ${ANEL_NATS_IMAGE:-nats:2.15.4}
   depends_on: &after_setup
     setup: {condition: service_completed_successfully}
   stop_grace_period: 10s

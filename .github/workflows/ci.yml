@@ -34,7 +34,7 @@ jobs:
       options: --privileged --init --shm-size 2g
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0  # so that `./dev lint-new` can compare its list of old files with the history
       - uses: ./.github/actions/prepare
@@ -54,7 +54,7 @@ jobs:
       options: --privileged --init --shm-size 2g
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/prepare
         with:
           cache: ${{ matrix.part }}
@@ -69,7 +69,7 @@ jobs:
       options: --privileged --init --shm-size 2g
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0  # compatibility.previous builds version 2.0
       - uses: ./.github/actions/prepare

@@ -16,7 +16,7 @@ jobs:
       IMAGE: ${{ vars.IMAGE }}
       MAINTAINER: ${{ vars.MAINTAINER }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - name: Check the variables and the tag
@@ -24,7 +24,7 @@ jobs:
           : "${IMAGE:?set this repository variable}" "${MAINTAINER:?set this repository variable}"
           grep -qF "project(anel VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt ||
             { echo "The tag $GITHUB_REF_NAME does not match the version in CMakeLists.txt." >&2; exit 1; }
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - name: Build on Debian 13
         run: |
           docker run --rm --env MAINTAINER --volume "$PWD:/anel" --workdir /anel \

@@ -7,8 +7,8 @@ inputs:
 runs:
   using: composite
   steps:
-    - uses: mamba-org/setup-micromamba@v2
-    - uses: actions/cache@v4
+    - uses: mamba-org/setup-micromamba@v3
+    - uses: actions/cache@v6
       with:
         path: /var/cache/ccache
         key: ccache-${{ inputs.cache }}-${{ github.run_id }}

@@ -58,7 +58,7 @@ spec:
             - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: anel-nats}}}
       containers:
         - name: nats
-          image: nats:2.15
+          image: nats:2.15.4
           # For a while, DNS may give a pod's old address, which a pod of another installation may have taken. With the
           # namespace as the cluster's name and as the user, its servers and nodes are refused even if the passwords are equal.
           args: [--config, /etc/anel/nats.conf, --name, $(POD_NAME), --cluster_name, $(POD_NAMESPACE)]

@@ -83,7 +83,7 @@ class Cluster:
         images.mkdir()
         shutil.copy(image, images / "anel.tar.gz")
         (images / "aliases").write_text("".join(f"localhost/anel:local {alias}\n" for alias in aliases))
-        write_image(images / "nats.tar", "docker.io/library/nats:2.15", programs["nats"])
+        write_image(images / "nats.tar", "docker.io/library/nats:2.15.4", programs["nats"])
         write_image(images / "pause.tar", "localhost/pause:local", programs["busybox"], "sleep", "2000000000")
 
     def __enter__(self):
