@@ -17,14 +17,20 @@ add_library(common_system STATIC
   files/io/bad_blocks.cpp files/io/durable_file.cpp files/io/env.cpp files/io/file.cpp files/io/file_lock.cpp
   files/io/folder.cpp files/io/handle.cpp files/io/io_errors.cpp files/io/mapped_page.cpp files/io/reading.cpp
   files/io/stored_bytes.cpp files/io/state_lock.cpp files/io/system_calls.cpp
-  files/users/path_walk.cpp files/users/permissions.cpp files/users/privilege.cpp files/users/root_files.cpp
+  files/users/acl.cpp files/users/file_readers.cpp files/users/path_walk.cpp files/users/permissions.cpp
+  files/users/privilege.cpp files/users/root_files.cpp
   files/data_folder/folder_errors.cpp files/data_folder/folder_lock.cpp files/data_folder/folder_version.cpp
   files/data_folder/folders.cpp files/data_folder/power_cut_risk.cpp files/data_folder/remove_tree.cpp
   hash/crc32c.cpp hash/sha256.cpp
-  os/address.cpp os/cgroup.cpp os/log.cpp os/log_writer.cpp os/optional_program.cpp os/systemd.cpp os/worker.cpp)
+  os/acceptor.cpp os/address.cpp os/cgroup.cpp os/keyless_access.cpp os/log.cpp os/log_writer.cpp os/optional_program.cpp
+  os/peer_owner.cpp os/systemd.cpp os/worker.cpp)
 target_link_libraries(common_system PUBLIC anel_common Threads::Threads
-                      PRIVATE Boost::program_options OpenSSL::Crypto ${ISAL_LIBRARY})
+                      PRIVATE PkgConfig::zmq Boost::program_options OpenSSL::Crypto ${ISAL_LIBRARY})
 target_include_directories(common_system SYSTEM PRIVATE ${ISAL_INCLUDE_DIR})
+
+# An object and not an archive, so that its functions take the place of the C library's. It comes with ring_transport.
+add_library(libzmq_workarounds OBJECT os/libzmq_workarounds.cpp)
+target_link_libraries(libzmq_workarounds PRIVATE anel_flags PkgConfig::zmq)
 
 add_library(common_json STATIC text/json/json_payload.cpp text/json/json_scanner.cpp)
 target_link_libraries(common_json PUBLIC anel_common)

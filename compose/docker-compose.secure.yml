@@ -48,7 +48,7 @@ services:
 
   # Other users of the host cannot read a new ledger.
   setup: {environment: {ANEL_ALLOW_ANONYMOUS: ""}}
-  # A PULL port accepts messages from anybody, so it is not started, and gets no key.
+  # The demo's PULL port accepts messages from anybody, so it is not started, and gets no key.
   pull: {profiles: [never]}
   # The terminal shows no token and no message, but the nodes' complete logs, with every client that they refuse.
   rounds: {profiles: [never]}

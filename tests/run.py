@@ -45,7 +45,8 @@ FULL_PARTS = {
     "asan": ["asan:"],
     "smoke": ["compose.demo", "nats.failover", "page.browser", "chaos.processes", "interop.python_faults",
               "interop.producer_Python", "interop.reader", "interop.node", "compatibility.releases", "layout.layering",
-              "install.git_url", "new_code.planted", "process.keys.other_machine", "nats.logins", "page.token"],
+              "install.git_url", "new_code.planted", "process.keys.other_machine", "nats.logins", "page.token",
+              "process.keys.local_users"],
     "tsan": ["tsan:"],
     "lint": ["layout.lint", "layout.style"],
     "others": [],  # all tests that no other part names

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "client/src/clock.hpp"
+#include "client/src/loopback_source.hpp"
 
 namespace anel::client {
 namespace {
@@ -28,13 +29,13 @@ constexpr std::chrono::milliseconds reconnect_interval = std::chrono::weeks{1};
 
 }  // namespace
 
-void Dealer::open(const std::string& endpoint, const std::function<void(zmq::socket_t&)>& prepare) {
+void Dealer::open(const Endpoint& endpoint, const std::function<void(zmq::socket_t&)>& prepare) {
     close();
     endpoint_ = endpoint;
     opened_at_ = now();
     socket_ = zmq::socket_t{context_, zmq::socket_type::dealer};
     socket_.set(zmq::sockopt::linger, 0);
-    socket_.set(zmq::sockopt::ipv6, endpoint.find('[') != std::string::npos);
+    socket_.set(zmq::sockopt::ipv6, is_ipv6(endpoint.host));
     socket_.set(zmq::sockopt::reconnect_ivl, static_cast<int>(reconnect_interval.count()));
     if (key_) {
         socket_.set(zmq::sockopt::curve_serverkey, key_->server_key);
@@ -48,7 +49,7 @@ void Dealer::open(const std::string& endpoint, const std::function<void(zmq::soc
     monitor_ = zmq::socket_t{context_, zmq::socket_type::pair};
     monitor_.set(zmq::sockopt::linger, 0);
     monitor_.connect(where);
-    socket_.connect(endpoint);
+    socket_.connect(key_ ? tcp_address(endpoint.host, endpoint.port) : address_with_source(endpoint));
 }
 
 void Dealer::close() {

@@ -27,7 +27,7 @@ public:
 
     /// May throw zmq::error_t, after which the caller must call close().
     /// @param prepare  sets more options before the socket connects
-    void open(const std::string& endpoint, const std::function<void(zmq::socket_t&)>& prepare);
+    void open(const Endpoint& endpoint, const std::function<void(zmq::socket_t&)>& prepare);
     void close();
     [[nodiscard]] bool is_open() const { return static_cast<bool>(socket_); }
 
@@ -51,7 +51,7 @@ private:
 
     zmq::context_t& context_;
     std::optional<Key> key_;
-    std::string endpoint_;
+    Endpoint endpoint_;
     Instant opened_at_{};
     /// The descriptor of the first TCP connection, which libzmq owns. It is unset before connecting, and -1 after
     /// disconnecting.

@@ -1,6 +1,5 @@
 #include "client/src/greeting.hpp"
 
-#include <netdb.h>
 #include <sys/socket.h>
 
 #include <cerrno>
@@ -14,24 +13,17 @@ constexpr std::string_view greeting_head{"\xff\0\0\0\0\0\0\0\x01\x7f\x03", 11};
 constexpr std::size_t mechanism_at = 12;
 
 /// Starts a non-blocking connect.
-Descriptor begin_to_connect(const std::string& endpoint) {
-    const auto colon = endpoint.rfind(':');
-    const auto begin = endpoint.find_first_not_of("/[", endpoint.find('/'));
-    const auto host = endpoint.substr(begin, std::min(colon, endpoint.find(']')) - begin);
-    addrinfo hints{};
-    hints.ai_socktype = SOCK_STREAM;
-    hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
-    addrinfo* at = nullptr;
-    if (::getaddrinfo(host.c_str(), endpoint.c_str() + colon + 1, &hints, &at) != 0) return {};
-    Descriptor socket{::socket(at->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)};
-    (void)::connect(socket.get(), at->ai_addr, at->ai_addrlen);
-    ::freeaddrinfo(at);
+Descriptor begin_to_connect(const Endpoint& endpoint) {
+    const auto at = SocketAddress::of(endpoint);
+    if (!at) return {};
+    Descriptor socket{::socket(at->family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)};
+    (void)::connect(socket.get(), at->get(), at->length);
     return socket;
 }
 
 }  // namespace
 
-GreetingProbe::GreetingProbe(const std::string& endpoint, Instant deadline)
+GreetingProbe::GreetingProbe(const Endpoint& endpoint, Instant deadline)
     : socket_{begin_to_connect(endpoint)}, deadline_{deadline} {}
 
 bool GreetingProbe::poll(Instant now) {

@@ -11,6 +11,7 @@
 
 #include "common/base/descriptor.hpp"
 #include "common/base/instant.hpp"
+#include "common/protocol/endpoint.hpp"
 
 namespace anel::client {
 
@@ -18,7 +19,7 @@ namespace anel::client {
 class GreetingProbe {
 public:
     /// @param endpoint  an address from tcp_address()
-    GreetingProbe(const std::string& endpoint, Instant deadline);
+    GreetingProbe(const Endpoint& endpoint, Instant deadline);
 
     /// Becomes readable when poll() can make progress.
     [[nodiscard]] int descriptor() const { return socket_.get(); }

@@ -96,7 +96,7 @@ std::optional<Input> Links::connect(Link& link) {
     const auto endpoint = tcp_address(**host, address->port);
     auto& dealer = link.dealer;
     try {
-        dealer.open(endpoint, prepare_);
+        dealer.open({**host, address->port}, prepare_);
         if (!watch(EPOLL_CTL_ADD, dealer.socket(), EPOLLIN) || !watch(EPOLL_CTL_ADD, dealer.monitor(), EPOLLIN))
             throw zmq::error_t{};
     } catch (const zmq::error_t& error) {

@@ -5,8 +5,11 @@
 
 #include <string>
 
+#include "anel/options.hpp"
 #include "common/base/result.hpp"
+#include "common/cli/command.hpp"
 #include "common/os/address.hpp"
+#include "common/os/keyless_access.hpp"
 
 namespace anel::command {
 
@@ -20,7 +23,28 @@ namespace anel::command {
     }
     if (key_file.empty()) return {};
     return failure(ErrorCode::bad_configuration,
-                   fmt::format("every user of this machine could write with the key {}", key_file), hint);
+                   fmt::format("other users of this machine could write with the key {}", key_file), hint);
+}
+
+/// Returns the ring's own rule for such a port. The folder may become visible only once the nodes have started.
+[[nodiscard]] inline FindStranger rule_of_ring(const client::Options& ring, FindFolder find_folder) {
+    return [ring, find_folder, folder = find_folder(ring)](int connection) mutable {
+        if (folder.empty()) folder = find_folder(ring);
+        return find_stranger(connection, folder);
+    };
+}
+
+/// Explains a refusal by that rule.
+/// @param other_cures  options of the command that also let the peer in
+[[nodiscard]] inline std::string stranger_text(const Stranger& stranger, std::string_view other_cures) {
+    return fmt::format(
+        "{}this port serves only root, its own user, and users who may read the ring's output.txt, at 127.0.0.1 or "
+        "::1: "
+        "add the user to that file's group and let this command see the folder (ANEL_DATA), or start it with {}",
+        stranger.user            ? fmt::format("user {} was refused, because ", *stranger.user)
+        : stranger.error.empty() ? ""
+                                 : stranger.error + "; ",
+        other_cures);
 }
 
 }  // namespace anel::command

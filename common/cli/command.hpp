@@ -45,6 +45,8 @@ inline constexpr int needs_extras = -1;
 /// Turns the value of `--nodes` into client options, or finds the local ring if it is empty. Fails with
 /// `bad_configuration` or `folder_unusable`. Client commands are given this function because they know nothing of data folders.
 using FindNodes = Result<client::Options> (*)(const std::string& option);
+/// Returns the data folder of the ring with these nodes, or an empty string if this program cannot see it now.
+using FindFolder = std::string (*)(const client::Options& ring);
 
 /// Adds `--nodes`, which defaults to ANEL_NODES.
 void add_nodes_option(Command& command, std::string& nodes);

@@ -46,6 +46,7 @@ public:
     Connection(Connections& all, Socket socket, asio::ssl::context* tls)
         : all_{all},
           address_{without_ipv4_mapping(peer_address(socket.native_handle()))},
+          refusal_{all.options_.check_peer ? all.options_.check_peer(socket.native_handle()) : ""},
           stream_{std::move(socket), tls} {}
 
     void start() {
@@ -224,7 +225,8 @@ private:
         keep_alive_ = all_.options_.keep_alive && parser_->keep_alive();
         auto query = view_of(headers.target());
         const auto path = take_until('?', query);
-        auto route = all_.router_({address_, path, query, header, view_of(headers.method_string()), first_line});
+        auto route =
+            all_.router_({address_, path, query, header, view_of(headers.method_string()), first_line, refusal_});
         user_ = std::move(route.user);
         if (const auto* ready = std::get_if<HttpResponse>(&route.action))
             return parser_->is_done() ? answer(*ready) : refuse(*ready);
@@ -289,6 +291,7 @@ private:
 
     Connections& all_;
     std::string address_;
+    std::string refusal_;
     Stream stream_;
     Phase phase_ = Phase::headers;
     List::iterator place_;

@@ -19,6 +19,7 @@ struct HttpRequest {
     std::string_view method = "GET";
     /// Like `header`, but returns only the first line.
     std::function<std::optional<std::string_view>(const char* name)> first_line = header;
+    std::string_view refusal{};  ///< see HttpOptions::check_peer
 };
 
 using HttpHeaders = std::vector<std::pair<std::string, std::string>>;

@@ -52,6 +52,8 @@ struct HttpOptions {
     /// runtime.
     std::string certificate_file{};
     std::string private_key_file{};
+    /// Called once for each new connection, with its descriptor. Returns why the peer is not trusted, or an empty string.
+    std::function<std::string(int connection)> check_peer{};
     /// Called before each response is sent, with the peer's numeric address.
     std::function<void(const std::string& address, const std::string& user, const HttpResponse&)> on_answer{};
     std::function<void(const std::string& address, const std::string& why)> on_failed_handshake{};

@@ -46,6 +46,13 @@ std::string peer_address(int descriptor) {
     return getpeername(descriptor, address, &length) == 0 ? numeric_host_of(address) : unknown_address;
 }
 
+std::uint16_t local_port(int descriptor) {
+    sockaddr_in6 at{};  // also works for IPv4, whose port field is at the same offset
+    socklen_t length = sizeof at;
+    if (getsockname(descriptor, reinterpret_cast<sockaddr*>(&at), &length) != 0) return 0;
+    return at.sin6_family == AF_INET || at.sin6_family == AF_INET6 ? ntohs(at.sin6_port) : 0;
+}
+
 std::string address_in_network() {
     ifaddrs* list = nullptr;
     if (getifaddrs(&list) != 0) return "127.0.0.1";
@@ -87,15 +94,10 @@ bool listens_on_network(const std::string& bind) { return bind != "localhost" &&
 bool is_any_host(const std::string& host) { return host == "*" || host == "0.0.0.0" || host == "::"; }
 
 int try_socket(const Endpoint& at, int type, const SocketTrial& trial) {
-    addrinfo hints{};
-    hints.ai_socktype = type;
-    hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
-    addrinfo* found = nullptr;
-    if (getaddrinfo(at.host.c_str(), std::to_string(at.port).c_str(), &hints, &found) != 0) return EINVAL;
-    const Descriptor socket{::socket(found->ai_family, type | SOCK_CLOEXEC, 0)};
-    const int error = socket.valid() && trial(socket.get(), found->ai_addr, found->ai_addrlen) == 0 ? 0 : errno;
-    freeaddrinfo(found);
-    return error;
+    const auto address = SocketAddress::of(at);
+    if (!address) return EINVAL;
+    const Descriptor socket{::socket(address->family(), type | SOCK_CLOEXEC, 0)};
+    return socket.valid() && trial(socket.get(), address->get(), address->length) == 0 ? 0 : errno;
 }
 
 std::string listening_problem(const std::string& bind, std::uint16_t port) {

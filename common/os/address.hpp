@@ -22,6 +22,8 @@ inline constexpr auto unknown_address = "-";
 [[nodiscard]] std::string numeric_host_of(const sockaddr* address);
 /// The numeric host at the other end of a TCP connection; `unknown_address` if it has just closed.
 [[nodiscard]] std::string peer_address(int descriptor);
+/// Returns the port at our end of a TCP socket, or 0 if the descriptor is something else.
+[[nodiscard]] std::uint16_t local_port(int descriptor);
 /// Converts ::ffff:192.0.2.1, as reported by a dual-stack socket, to 192.0.2.1.
 [[nodiscard]] inline std::string_view without_ipv4_mapping(std::string_view numeric_host) {
     constexpr std::string_view prefix = "::ffff:";
@@ -36,6 +38,11 @@ inline constexpr auto unknown_address = "-";
 [[nodiscard]] bool is_any_host(const std::string& host);
 /// Whether only this machine can reach this numeric host.
 [[nodiscard]] bool is_loopback(const std::string& numeric_host);
+/// Whether a peer with this address counts as local: only 127.0.0.1 and ::1 do. Port forwarders and service meshes
+/// connect from the machine's other addresses, such as 127.0.0.6, so that they are not mistaken for local programs.
+[[nodiscard]] inline bool is_local_peer(std::string_view numeric_host) {
+    return without_ipv4_mapping(numeric_host) == "127.0.0.1" || numeric_host == "::1";
+}
 /// Returns true if other machines can reach a port bound to `bind`, which is a numeric host, `*` or `localhost`.
 [[nodiscard]] bool listens_on_network(const std::string& bind);
 

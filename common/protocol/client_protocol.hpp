@@ -176,7 +176,7 @@ enum class RejectCode {
     shutting_down,
     disk_full,
     ledger_away,  ///< the servers that store the replicated ledger are not responding
-    needs_key,    ///< the ring has no keys, and the client is on another machine
+    needs_key,    ///< the ring has no keys, and the client is not a local user who may read output.txt
     busy,         ///< only for plain text and keyed pushes; a session gets a Busy reply instead
     unknown,      ///< only for plain text and keyed pushes: the node cannot tell whether they will be stored
 };

@@ -43,6 +43,18 @@ std::string tcp_address(const std::string& numeric_host, std::uint16_t port) {
     return "tcp://" + to_text(Endpoint{numeric_host, port});
 }
 
+std::optional<SocketAddress> SocketAddress::of(const Endpoint& endpoint) {
+    addrinfo hints{};
+    hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
+    addrinfo* found = nullptr;
+    if (getaddrinfo(endpoint.host.c_str(), std::to_string(endpoint.port).c_str(), &hints, &found) != 0)
+        return std::nullopt;
+    SocketAddress address{.length = found->ai_addrlen};
+    std::memcpy(&address.storage, found->ai_addr, found->ai_addrlen);
+    freeaddrinfo(found);
+    return address;
+}
+
 bool is_numeric_host(const std::string& host) { return numeric_address(host, AI_NUMERICHOST).has_value(); }
 
 bool is_ipv6(const std::string& numeric_host) { return numeric_host.find(':') != std::string::npos; }

@@ -1,7 +1,10 @@
 // Formatting and resolution of network addresses.
 #pragma once
 
+#include <sys/socket.h>
+
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "common/base/result.hpp"
@@ -18,6 +21,17 @@ struct Endpoint {
 [[nodiscard]] std::string to_text(const Endpoint& endpoint);
 /// Returns a ZeroMQ address such as `tcp://1.2.3.4:5` or `tcp://[::1]:5`.
 [[nodiscard]] std::string tcp_address(const std::string& numeric_host, std::uint16_t port);
+
+/// An endpoint in the form that bind() and connect() take.
+struct SocketAddress {
+    sockaddr_storage storage{};
+    socklen_t length = 0;
+
+    /// Returns nullopt if the host is not numeric.
+    [[nodiscard]] static std::optional<SocketAddress> of(const Endpoint& endpoint);
+    [[nodiscard]] int family() const { return storage.ss_family; }
+    [[nodiscard]] const sockaddr* get() const { return reinterpret_cast<const sockaddr*>(&storage); }
+};
 
 [[nodiscard]] bool is_numeric_host(const std::string& host);
 [[nodiscard]] bool is_ipv6(const std::string& numeric_host);

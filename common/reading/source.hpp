@@ -86,7 +86,7 @@ enum class ReadFault {
     other_ledger,   ///< the cursor belongs to another ledger
     other_history,  ///< the cursor points into history that was rolled back
     name_refused,   ///< the reader's name was removed, belongs to another key, or cannot be created
-    needs_key,      ///< the ring has no keys, and the reader is on another machine
+    needs_key,      ///< the ring has no keys, and the reader is not a local user who may read output.txt
     removed,        ///< the file with the next message no longer exists
     damaged,        ///< the next message is corrupt
     // Temporary errors: retry later, or on another node.

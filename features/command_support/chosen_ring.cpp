@@ -10,9 +10,11 @@
 #include "common/cli/console.hpp"
 #include "common/files/data_folder/folders.hpp"
 #include "common/files/users/privilege.hpp"
+#include "common/os/address.hpp"
 #include "features/command_support/this_machine.hpp"
 #include "ring/ledger/ledger_file.hpp"
 #include "ring/ledger/register_files.hpp"
+#include "ring/transport/route.hpp"
 
 namespace anel::command {
 namespace {
@@ -71,7 +73,8 @@ Result<std::vector<std::string>> nodes_of_folder(const FolderDirectory& folder) 
     }
     if (!nodes.empty()) return nodes;
     return unusable(fmt::format("cannot find the nodes of {}: {}", folder.name(), registered.error().cause),
-                    "run this command as a user who may read that folder, or specify --nodes");
+                    "run this command as a user who may read that folder, or specify --nodes (with --key, unless you "
+                    "may read output.txt)");
 }
 
 }  // namespace
@@ -95,6 +98,20 @@ Result<ChosenRing> choose_ring(const std::string& list, const std::string& folde
 }
 
 Result<client::Options> find_nodes(const std::string& list) { return ANEL_TRY(choose_ring(list)).client_options(); }
+
+std::string find_folder(const client::Options& ring) {
+    if (ring.directory) return ring.directory->name();
+    const FolderDirectory folder{default_data_folder()};
+    const auto local_port_of = [](const std::string& node) -> std::optional<std::uint16_t> {
+        const auto at = parse_endpoint(node);
+        return at && (at->host == "localhost" || is_of_this_machine(at->host)) ? std::optional{at->port} : std::nullopt;
+    };
+    for (const auto& node : folder.nodes()) {
+        const auto port = local_port_of(node);
+        if (port && std::ranges::contains(ring.nodes, port, local_port_of)) return folder.name();
+    }
+    return {};
+}
 
 std::shared_ptr<const client::NodeDirectory> directory_of(const std::string& folder) {
     return std::make_shared<FolderDirectory>(folder);

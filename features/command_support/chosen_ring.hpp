@@ -33,6 +33,9 @@ struct ChosenRing {
 /// The FindNodes of the commands that have no folder argument. Fails like choose_ring().
 [[nodiscard]] Result<client::Options> find_nodes(const std::string& list);
 
+/// The FindFolder of those commands. For listed nodes, that is the default folder, but only if one of them runs on it.
+[[nodiscard]] std::string find_folder(const client::Options& ring);
+
 /// Returns the directory of a data folder, which need not exist yet.
 [[nodiscard]] std::shared_ptr<const client::NodeDirectory> directory_of(const std::string& folder);
 

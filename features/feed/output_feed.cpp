@@ -60,7 +60,7 @@ public:
           port_{context,
                 options.at,
                 {SocketKind::feed_port, limits::feed_frame_bytes_max, options.guard, options.connections,
-                 options.metrics.connections, options.allow_anonymous, options.bytes_in_flight_max},
+                 options.metrics.connections, options.find_stranger, options.bytes_in_flight_max},
                 options.keys},
           thread_{[this] { run(); }} {}
     ~Feeder() override {
@@ -138,7 +138,7 @@ private:
 
     void receive() {
         while (const auto message = port_.receive()) {
-            const auto& [request, client, needs_key, address] = *message;
+            const auto& [request, client, address] = *message;
             if (!request) {
                 ++options_.metrics.malformed;
                 continue;
@@ -146,10 +146,6 @@ private:
             if (is_plain_text(request->frame.bytes())) {
                 ++options_.metrics.refused;
                 send(request->connection, encode(ClientReply{TextError{RejectCode::malformed, feed_port_error_text}}));
-                continue;
-            }
-            if (needs_key) {
-                refuse({{request->connection, {ReadFault::needs_key, needs_key_text}}});
                 continue;
             }
             const auto reader = client != nullptr ? Sender::with_key(client->name) : Sender::at(address);

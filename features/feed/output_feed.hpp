@@ -15,6 +15,7 @@
 
 #include "common/base/instant.hpp"
 #include "common/os/address.hpp"
+#include "common/os/keyless_access.hpp"
 #include "common/reading/source.hpp"
 #include "features/feed/cursors_ahead.hpp"
 #include "features/feed/feed_metrics.hpp"
@@ -32,7 +33,7 @@ struct FeedOptions {
     CursorsAhead::AskLog ask_log{};   ///< empty unless the folder is a replica
     ClientKeys keys;                  ///< the initial keys; see set_client_keys()
     bool needs_key = false;           ///< require a key even if none has been created
-    bool allow_anonymous = false;     ///< serve other machines even if the ring has no keys
+    FindStranger find_stranger{};     ///< see PublicPort::Options
     FeedMetrics& metrics;             ///< must outlive the feed
     Guard& guard;                     ///< must outlive the feed
     /// See FolderReader's constructor. Must outlive the feed.

@@ -26,7 +26,7 @@ bool is_local_request(const HttpRequest& request) {
         if (request.header(passed_on)) return false;
     }
     const auto name = host_of(request);
-    return is_loopback(request.address) &&
+    return is_local_peer(request.address) &&
            (request.header("Host").value_or("").empty() || name == "localhost" || is_numeric_host(name));
 }
 

@@ -145,7 +145,8 @@ void describe_rebuild(const RepairReport& report, const RepairOptions& options, 
         lines.emplace_back("no settings were found: check retention and compression with anel settings");
     if (!rebuilt.has_keys)
         lines.emplace_back(
-            "the ring has NO KEYS, so it serves every user of this machine: create keys with anel key new");
+            "the ring has NO KEYS, so it serves every user of this machine who may read its output: create keys with "
+            "anel key new");
 }
 
 }  // namespace

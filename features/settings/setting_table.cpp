@@ -222,9 +222,9 @@ const std::vector<Setting>& setting_table() {
         verbatim(
             {"bind", "ANEL_BIND"}, &S::bind, is_bind_host, bind_form,
             "Listen address; defaults to localhost, or to all interfaces with --ledger or a non-local --advertise"),
-        on_or_off(
-            {"allow_anonymous", "ANEL_ALLOW_ANONYMOUS"}, at(&S::allow_anonymous),
-            "Lets other machines write and read while the ring has no keys, and accepts NATS servers without a login"),
+        on_or_off({"allow_anonymous", "ANEL_ALLOW_ANONYMOUS"}, at(&S::allow_anonymous),
+                  "Lets all users and other machines write and read while the ring has no keys, and accepts NATS "
+                  "servers without a login"),
         number({"http_port", "ANEL_HTTP_PORT"}, {0, port_max}, at(&S::http_port),
                "HTTP port for the status page, metrics and health checks; 0 disables it"),
         verbatim({"http_bind", "ANEL_HTTP_BIND"}, &S::http_bind, is_bind_host, bind_form,

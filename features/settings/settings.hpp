@@ -22,7 +22,7 @@ namespace anel {
 
 /// Who may read the output through a node's ports.
 enum class ReadAccess {
-    open,        ///< local users may see the status page, and use the feed until the first client key exists
+    open,        ///< local users may see the status page, and the feed needs no key until the first one exists
     restricted,  ///< requires the page's token or a key
 };
 
@@ -38,7 +38,7 @@ struct Settings {
     bool http_search = true;      ///< the status page has a search view
     std::uint16_t feed_port = 0;  ///< 0 disables the feed
     ReadAccess read_access = ReadAccess::open;
-    bool allow_anonymous = false;  ///< other machines need no key, and NATS servers no login
+    bool allow_anonymous = false;  ///< strangers need no key, and NATS servers no login
     std::string data = "shared_data";
     std::string ledger;  ///< the address of a replicated ledger (engine_address.hpp); empty for a local ledger
     std::string bind;    ///< defaults to localhost, or to all interfaces if `advertise` is not local

@@ -22,8 +22,8 @@ int main(int argc, char** argv) {
         if (!flags.heads) return export_rows(flags);
         return flags.csv || flags.filter.is_given() ? export_report(flags) : export_excerpt(flags);
     };
-    std::vector<Command> commands{gateway_command(find_nodes, run_gateway),
-                                  send_command(find_nodes, send_resuming),
+    std::vector<Command> commands{gateway_command(find_nodes, find_folder, run_gateway),
+                                  send_command(find_nodes, find_folder, send_resuming),
                                   backup_command(run_backup),
                                   restore_command(run_restore),
                                   migrate_command(run_migrate),

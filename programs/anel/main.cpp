@@ -44,14 +44,14 @@ std::vector<Command> all_commands() {
         for (const auto& command : commands) all.emplace_back(with_variable_check(command)).group = group;
     };
     const auto in_extras = [](const auto& /*flags*/) { return needs_extras; };
-    add("Basic",
-        {up_command(), send_command(find_nodes, in_extras), watch_command(), read_command(), status_command()});
+    add("Basic", {up_command(), send_command(find_nodes, find_folder, in_extras), watch_command(), read_command(),
+                  status_command()});
     add("Operator", {doctor_command(nullptr), verify_command(in_extras), repair_command(), reset_command(),
                      key_command(), settings_command(), rotate_command(), prune_command(), reader_command()});
     add("Other", {mirror_command(), demo_command(), completion_command(), help_command()});
-    add("Optional", {gateway_command(find_nodes, in_extras), backup_command(in_extras), restore_command(in_extras),
-                     migrate_command(in_extras), export_command(in_extras), erase_command(in_extras),
-                     sign_command(in_extras), prove_command(in_extras)});
+    add("Optional", {gateway_command(find_nodes, find_folder, in_extras), backup_command(in_extras),
+                     restore_command(in_extras), migrate_command(in_extras), export_command(in_extras),
+                     erase_command(in_extras), sign_command(in_extras), prove_command(in_extras)});
     return all;
 }
 

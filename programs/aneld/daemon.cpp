@@ -177,10 +177,8 @@ void Daemon::complete(ReplyClient& action) const {
     const auto holder = ack != nullptr ? node_.holder_hint() : std::nullopt;
     if (holder && listeners_.contains(action.connection)) {
         const auto& living = nodes_.known();
-        if (const auto found = living.find(*holder); found != living.end()) ack->holder = found->second.clients;
-        // Without keys, a holder on another machine would refuse this machine's clients.
-        const auto at = parse_endpoint(ack->holder);
-        if (at && parts_.transport.is_closed_to(at->host)) ack->holder.clear();
+        if (const auto found = living.find(*holder); found != living.end())
+            ack->holder = parts_.transport.address_for_clients(found->second.clients).value_or("");
     }
     auto* refusal = std::get_if<Refusal>(&action.reply);
     if (refusal != nullptr && refusal->code == RejectCode::disk_full) refusal->text = with_slow_reader(refusal->text);
@@ -224,7 +222,8 @@ void Daemon::nodes_changed() {
 
 bool Daemon::send_node_list(const Connection& client) {
     NodesReply reply{parts_.backend.ledger().id(), {}};
-    for (const auto& [id, node] : nodes_.known()) reply.nodes.push_back(node.clients);
+    for (const auto& [id, node] : nodes_.known())
+        reply.nodes.push_back(parts_.transport.address_for_clients(node.clients).value_or(node.clients));
     return parts_.transport.perform(ReplyClient{client, std::move(reply)});
 }
 

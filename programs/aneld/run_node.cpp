@@ -1,4 +1,5 @@
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <functional>
@@ -9,6 +10,7 @@
 #include "common/base/try.hpp"
 #include "common/files/data_folder/power_cut_risk.hpp"
 #include "common/files/io/env.hpp"
+#include "common/files/users/path_walk.hpp"
 #include "common/files/users/permissions.hpp"
 #include "common/files/users/privilege.hpp"
 #include "common/os/clock.hpp"
@@ -63,6 +65,17 @@ Result<std::string> find_own_host(const Settings& settings, const std::string& l
     }
 }
 
+/// The Debian package's gateway must write to the package's ring, although it may not read the log.
+std::optional<uid_t> package_gateway_user() {
+    return user_named("anel") == ::geteuid() ? user_named("anel-gateway") : std::nullopt;
+}
+
+/// Returns the rule for a port of a ring without keys.
+FindStranger keyless_rule(const Settings& settings, std::optional<uid_t> guest = std::nullopt) {
+    if (settings.allow_anonymous) return {};
+    return [data = settings.data, guest](int connection) { return find_stranger(connection, data, guest); };
+}
+
 TransportOptions transport_options(const Settings& settings, Incarnation incarnation, const KeyPair& key,
                                    const std::string& own_host) {
     const auto& node = settings.node;
@@ -87,7 +100,7 @@ TransportOptions transport_options(const Settings& settings, Incarnation incarna
         .key = key,
         .heartbeat = {.every = std::chrono::duration_cast<std::chrono::milliseconds>(node.timing.heartbeat),
                       .timeout = std::chrono::duration_cast<std::chrono::milliseconds>(node.timing.heartbeat_timeout)},
-        .allow_anonymous = settings.allow_anonymous};
+        .find_stranger = keyless_rule(settings, package_gateway_user())};
 }
 
 /// Caps the number of connections to fit the open file limit.
@@ -208,7 +221,7 @@ private:
             .ask_log = ask_log,
             .keys = backend_->read_keys(),
             .needs_key = settings_.read_access == ReadAccess::restricted,
-            .allow_anonymous = settings_.allow_anonymous,
+            .find_stranger = keyless_rule(settings_),
             .metrics = feed_metrics_,
             .guard = transport_->guard(),
             .known_durable = known_durable_,

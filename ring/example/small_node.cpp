@@ -85,22 +85,21 @@ Result<void> run(const std::string& folder, std::uint16_t port) {
     const auto history = ANEL_TRY(ledger->read(Round{}));
     LedgerQueue ledger_queue{*ledger, [&](Result<Input> answer) { answers.put(std::move(answer)); }};
 
-    // Nodes find each other in a register in the same folder. The incarnation tells this process from earlier ones that
-    // had its id.
+    // Nodes find each other in a register in the same folder.
     auto nodes = ANEL_TRY(RegisterFiles::open(folder));
     NodeConfig config;
     config.self = ANEL_TRY(nodes.take_id(std::nullopt));
     config.format = ledger->format();
     config.rotation = ledger->rotation();
-    const Incarnation incarnation{random_number()};
 
     // The network has a ROUTER socket for clients, one for other nodes, and a PAIR socket to each of two neighbors.
     TransportOptions sockets;
     sockets.self = config.self;
-    sockets.incarnation = incarnation;
+    sockets.incarnation = Incarnation{random_number()};  // tells this process from earlier ones that had its id
     sockets.key = ANEL_TRY(new_key_pair());
     sockets.bind_host = sockets.own_host = "127.0.0.1";
     sockets.client_port = port;
+    sockets.find_stranger = [&](int connection) { return find_stranger(connection, folder); };
     // Leave room for the encoding of the largest batch, and of the largest token.
     sockets.client_frame_bytes_max = 2 * config.client_limits.batch_bytes;
     sockets.link_frame_bytes_max = 2 * (config.token_bytes + config.client_limits.batch_bytes);
@@ -108,7 +107,7 @@ Result<void> run(const std::string& folder, std::uint16_t port) {
     const auto transport = ANEL_TRY(Transport::open(context, sockets));
     RingNetwork network{*transport, nodes};
 
-    Node core{config, incarnation, history, std::mt19937_64{random_number()}, moment_now()};
+    Node core{config, sockets.incarnation, history, std::mt19937_64{random_number()}, moment_now()};
     SmallNode host{core, network, *ledger};
     Driver driver{host, core, ledger_queue, answers};
 

@@ -13,11 +13,6 @@ Sender sender_of(const KnownClient& client) {
 }  // namespace
 
 bool ClientPort::admits(const Message& message) {
-    if (message.needs_key) {
-        reply(message.request->connection,
-              Refusal{RejectCode::needs_key, needs_key_text, RequestId::of_frame(message.request->frame.bytes())});
-        return false;
-    }
     if (const auto wait = has_stale_keys() ? refusal_while_stale(message.request->frame.bytes()) : std::nullopt) {
         reply(message.request->connection, *wait);
         return false;
@@ -33,7 +28,7 @@ bool ClientPort::admits(const Message& message) {
 
 std::optional<ClientArrived> ClientPort::next() {
     while (auto message = receive()) {
-        auto& [request, client, needs_key, address] = *message;
+        auto& [request, client, address] = *message;
         if (!request) ++counters_.malformed;
         if (!request || !admits(*message)) continue;
         request->sender = client ? sender_of(*client) : Sender::at(request->connection.routing_id);

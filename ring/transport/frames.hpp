@@ -58,6 +58,8 @@ inline constexpr std::size_t envelope_bytes_max = 512;
 [[nodiscard]] inline bool is_other_protocol(const Received& received) {
     return received.descriptor < 0 && has_chosen_routing_id(received);
 }
+inline constexpr auto other_protocol_hint =
+    "this is a ZeroMQ port, but the peer sent something else, such as an HTTP request; nothing was stored";
 /// Returns where to send the reply to a ROUTER's message, even if it is no request. There must be at least one frame.
 [[nodiscard]] Connection sender_of(const Received& received);
 /// Extracts the sender and its request. The expected frames are [routing id, request] or [routing id, envelope...,

@@ -106,13 +106,6 @@ void make_public_port(zmq::socket_t& socket, const KeyPair& own, const char* who
     if (!own.secret.empty()) admit(socket, own, whom);
 }
 
-bool belongs_to(int descriptor, std::uint16_t port) {
-    sockaddr_in6 at{};  // also works for IPv4, whose port field is at the same offset
-    socklen_t length = sizeof at;
-    if (getsockname(descriptor, reinterpret_cast<sockaddr*>(&at), &length) != 0) return false;
-    return (at.sin6_family == AF_INET || at.sin6_family == AF_INET6) && ntohs(at.sin6_port) == port;
-}
-
 }  // namespace
 
 Socket open_socket(zmq::context_t& context, SocketKind kind, std::size_t message_bytes_max, Heartbeat heartbeat,
@@ -189,11 +182,11 @@ tl::unexpected<Error> cannot_listen(std::string_view where, const zmq::error_t& 
 }
 
 void cut_connection(int descriptor, std::uint16_t port) {
-    if (belongs_to(descriptor, port)) shutdown(descriptor, SHUT_RDWR);
+    if (local_port(descriptor) == port) shutdown(descriptor, SHUT_RDWR);
 }
 
 void reset_connection(int descriptor, std::uint16_t port) {
-    if (!belongs_to(descriptor, port)) return;
+    if (local_port(descriptor) != port) return;
     sockaddr nowhere{};
     nowhere.sa_family = AF_UNSPEC;  // connecting to AF_UNSPEC resets a TCP connection; see connect(2)
     if (connect(descriptor, &nowhere, sizeof nowhere) != 0) shutdown(descriptor, SHUT_RDWR);

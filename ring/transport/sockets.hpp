@@ -89,8 +89,7 @@ private:
 /// The settings for TCP keepalive, which closes connections to vanished machines. Detection does not need to be fast,
 /// because the token timeouts already catch failed nodes.
 ///
-/// No socket of ours may use ZeroMQ's own heartbeats. If a connection with a full receive queue closes, and libzmq then
-/// finds a heartbeat in the rest of its data, it aborts (`!_io_error` in stream_engine_base.cpp).
+/// We do not use ZeroMQ's own heartbeats, because they wait behind large messages, and so end slow connections.
 struct Heartbeat {
     std::chrono::milliseconds every{1000};
     std::chrono::milliseconds timeout{3000};

@@ -15,7 +15,7 @@ Transport::Transport(zmq::context_t& context, const TransportOptions& options, E
       clients_{context,
                binding = {options.bind_host, options.client_port},
                {SocketKind::client_port, options.client_frame_bytes_max, guard_, options.client_bounds.connections,
-                client_connections_, options.allow_anonymous},
+                client_connections_, options.find_stranger},
                counters_.clients,
                options.client_keys},
       peers_{context, options.self, options.incarnation, options.key, options.heartbeat},
@@ -58,6 +58,14 @@ Registration Transport::registration() const {
 Result<void> Transport::set_client_keys(const ClientKeys& keys) {
     admission_.set_client_keys(keys);
     return clients_.set_client_keys(keys);
+}
+
+std::optional<std::string> Transport::address_for_clients(const std::string& advertised) {
+    const auto at = clients_.has_gate() ? parse_endpoint(advertised) : std::nullopt;
+    if (!at || is_loopback(at->host)) return advertised;
+    if (!own_addresses_.contains(at->host)) return std::nullopt;
+    // The nodes of one machine usually have the same bind setting.
+    return is_any_host(options_.bind_host) ? to_text({"127.0.0.1", at->port}) : advertised;
 }
 
 const TransportCounters& Transport::counters() {

@@ -12,6 +12,7 @@
 #include "ring/transport/client_port.hpp"
 #include "ring/transport/control_port.hpp"
 #include "ring/transport/links.hpp"
+#include "ring/transport/own_addresses.hpp"
 #include "ring/transport/own_host.hpp"
 #include "ring/transport/peers.hpp"
 #include "ring/transport/zap_handler.hpp"
@@ -34,7 +35,7 @@ struct TransportOptions {
     Heartbeat heartbeat{};
     ClientKeys client_keys{};      ///< used until the first call to set_client_keys()
     std::string landmark{};        ///< see OwnHost
-    bool allow_anonymous = false;  ///< serves other machines even if the ring has no keys
+    FindStranger find_stranger{};  ///< see PublicPort::Options
 };
 
 class Transport {
@@ -64,10 +65,11 @@ public:
     [[nodiscard]] bool has_stale_keys() const { return clients_.has_stale_keys(); }
     /// Whether other machines can reach this node, and may push without a key.
     [[nodiscard]] bool is_open() const {
-        return !keys_needed() && options_.allow_anonymous && listens_on_network(options_.bind_host);
+        return !keys_needed() && !options_.find_stranger && listens_on_network(options_.bind_host);
     }
-    /// Whether a client on this host is refused because the ring has no keys.
-    [[nodiscard]] bool is_closed_to(std::string_view numeric_host) { return clients_.is_closed_to(numeric_host); }
+    /// Returns the address at which our clients are served by the node with this client address. Without keys, that is
+    /// loopback where possible, and nullopt for a node on another machine.
+    [[nodiscard]] std::optional<std::string> address_for_clients(const std::string& advertised);
 
     /// Waits until a socket or one of `others` is readable, or the timeout expires.
     /// @param others  additional descriptors, each with a flag to set when it is readable
@@ -124,6 +126,7 @@ private:
     Peers peers_;
     Links links_;
     OwnHost own_host_;
+    OwnAddresses own_addresses_;
     PollSet set_;
 };
 

@@ -5,9 +5,16 @@ import os
 import subprocess
 
 from tests.support.harness import wait_until
+from tests.support.ring import Ring
 
 HERE, THERE = "10.79.0.1", "10.79.0.2"
 HERE_IPV6 = "fd79::1"
+
+
+class LoopbackRing(Ring):
+    def address(self, node):
+        """Like `anel`, this test's own sockets connect from loopback, because no other address counts as local."""
+        return f"tcp://127.0.0.1:0;{self.host}:{self.nodes[node].port}"
 
 
 @contextlib.contextmanager

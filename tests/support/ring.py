@@ -383,7 +383,7 @@ class Ring:
         return int(self.nodes[node].environment["ANEL_FEED_PORT"])
 
     def feed(self, node):
-        return f"{self.address(node).rpartition(':')[0]}:{self.feed_port(node)}"
+        return f"tcp://{self.host}:{self.feed_port(node)}"
 
     def feeds(self):
         return [self.feed(node.id) for node in self.nodes if "ANEL_FEED_PORT" in node.environment]

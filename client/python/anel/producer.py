@@ -106,7 +106,7 @@ class Producer:
               runs also fail until you save a state from `state_at`.
             - `state_damaged`, `state_newer`: the state is corrupt, or was saved by a newer library.
             - `wrong_name`: the key does not allow this client id.
-            - `needs_key`: the ring has no keys, and runs on another machine.
+            - `needs_key`: the ring has no keys, and this is not a local user who may read its output.
         """
         check_process(self._process)
         timeout = checked_timeout(timeout)

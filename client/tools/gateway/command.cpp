@@ -4,9 +4,10 @@
 
 namespace anel::command {
 
-Command gateway_command(FindNodes find_nodes, const Run<GatewayArguments>& run) {
+Command gateway_command(FindNodes find_nodes, FindFolder find_folder, const Run<GatewayArguments>& run) {
     auto given = std::make_shared<GatewayArguments>();
     given->find_nodes = find_nodes;
+    given->find_folder = find_folder;
     Command command{"gateway", "Accept messages over HTTP and respond with 200 once they are durable",
                     [given, run] { return run(*given); }};
     command.add("--bind", &given->bind, "Address to listen on: localhost, an IP address, or * for all", "ADDRESS")
@@ -16,7 +17,7 @@ Command gateway_command(FindNodes find_nodes, const Run<GatewayArguments>& run) 
                 "Require a bearer token or password from this file (one NAME TOKEN pair per line)", "FILE");
     command
         .add("--allow-anonymous", &given->allow_anonymous,
-             "Accept requests without a token, although the port is on the network or the gateway has a key")
+             "Let anybody write without a token, and not only local users who may read output.txt")
         .excludes = {"--tokens"};
     command.add("--tls-cert", &given->tls_cert, "Serve HTTPS with this certificate chain (PEM)", "FILE");
     command.add("--tls-key", &given->tls_key, "The certificate's private key (PEM)", "FILE");

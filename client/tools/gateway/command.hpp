@@ -19,10 +19,11 @@ struct GatewayArguments {
     std::uint64_t body_bytes = 64 << 20;
     std::string nodes;
     FindNodes find_nodes = nullptr;
+    FindFolder find_folder = nullptr;
     std::string key_file;
 };
 
-[[nodiscard]] Command gateway_command(FindNodes find_nodes, const Run<GatewayArguments>& run);
+[[nodiscard]] Command gateway_command(FindNodes find_nodes, FindFolder find_folder, const Run<GatewayArguments>& run);
 /// Does the work, and returns the exit code.
 [[nodiscard]] int run_gateway(GatewayArguments given);
 

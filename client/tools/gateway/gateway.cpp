@@ -91,6 +91,7 @@ HttpRoute Gateway::route(const HttpRequest& request) {
     auto format = body_format_of(request);
     if (!format) return {format.error(), name};
     if (!sender) return {sender.error(), name};
+    if (!request.refusal.empty()) return {plain_answer(403, request.refusal), name};
     if (const auto& header = format->key_source.missing_header) {
         warn(name + " without a key",
              fmt::format(R"({} at {} sent no header "{}", which ?key= names, so each retry will be stored again; )"

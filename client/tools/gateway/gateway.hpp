@@ -11,7 +11,7 @@ struct GatewayOptions {
     std::string bind = "localhost";
     std::uint16_t port = 0;
     HttpOptions http{};              ///< the sockets, the certificate and the body limit; start() sets the rest
-    std::optional<Tokens> tokens{};  ///< if unset, anyone can post
+    std::optional<Tokens> tokens{};  ///< if unset, only `http.check_peer` limits who can post
     client::Options client{};        ///< passed to Outbox
 };
 

@@ -45,8 +45,7 @@ Result<void> take_address_of(const std::vector<int>& sockets, GatewayArguments& 
                                       "use ListenStream=PORT and Accept=no");
         if (socket != sockets.front() && listens_on_network(given.bind)) continue;
         given.bind = numeric_host_of(address);
-        given.port = ntohs(storage.ss_family == AF_INET ? reinterpret_cast<sockaddr_in*>(address)->sin_port
-                                                        : reinterpret_cast<sockaddr_in6*>(address)->sin6_port);
+        given.port = local_port(socket);
     }
     return {};
 }
@@ -66,6 +65,12 @@ Result<GatewayOptions> gateway_options(const GatewayArguments& given) {
         .http = {
             .body_bytes_max = given.body_bytes, .certificate_file = given.tls_cert, .private_key_file = given.tls_key}};
     options.client = ANEL_TRY(given.find_nodes(given.nodes));
+    if (given.tokens.empty() && !given.allow_anonymous) {
+        options.http.check_peer = [rule = rule_of_ring(options.client, given.find_folder)](int connection) {
+            const auto stranger = rule(connection);
+            return stranger ? stranger_text(*stranger, "--tokens FILE or --allow-anonymous") : "";
+        };
+    }
     options.client.client_id = ANEL_TRY(client_id_prefix(given.key_file));
     options.client.ephemeral = true;
     if (!given.key_file.empty()) options.client.key_file = given.key_file;

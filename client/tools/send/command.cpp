@@ -86,9 +86,10 @@ Result<client::Options> client_options(const SendOptions& options) {
     return wanted;
 }
 
-Command send_command(FindNodes find_nodes, const Run<SendOptions>& resume) {
+Command send_command(FindNodes find_nodes, FindFolder find_folder, const Run<SendOptions>& resume) {
     auto options = std::make_shared<SendOptions>();
     options->find_nodes = find_nodes;
+    options->find_folder = find_folder;
     auto timeout = std::make_shared<double>(NAN);  // the parser accepts only finite numbers
     Command command{"send", "Send messages and wait until they are durable", [options, timeout, resume] {
                         options->has_timeout = !std::isnan(*timeout);
@@ -133,7 +134,7 @@ Command send_command(FindNodes find_nodes, const Run<SendOptions>& resume) {
                      "--sequences", "--resume", "--follow", "--state",   "--restart-at"};
     command
         .add("--allow-anonymous", &options->allow_anonymous,
-             "Let anybody write through the PULL port, although it is on the network or this command has a key")
+             "Let anybody write through the PULL port, and not only local users who may read output.txt")
         .needs = "--pull";
     command.footer =
         "Exit codes: 0 all messages stored, 1 some messages were rejected, or the input was interrupted, 2 usage\n"

@@ -7,6 +7,6 @@
 namespace anel::command {
 
 /// @param resume  implements `--resume` and `--follow`
-[[nodiscard]] Command send_command(FindNodes find_nodes, const Run<SendOptions>& resume);
+[[nodiscard]] Command send_command(FindNodes find_nodes, FindFolder find_folder, const Run<SendOptions>& resume);
 
 }  // namespace anel::command

@@ -26,6 +26,7 @@ struct SendOptions {
     std::optional<Timestamp> timestamp;
     std::string nodes;
     FindNodes find_nodes = nullptr;
+    FindFolder find_folder = nullptr;
     std::string key_file;
     std::size_t first_node = 0;
     double timeout_s = 30;

@@ -23,6 +23,10 @@
 #include "common/base/descriptor_limit.hpp"
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
+#include "common/os/acceptor.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/libzmq_workarounds.hpp"
+#include "common/os/log_limit.hpp"
 #include "common/protocol/endpoint.hpp"
 #include "common/protocol/limits.hpp"
 #include "common/protocol/text_options.hpp"
@@ -42,10 +46,22 @@ struct PullPort {
     zmq::context_t context;
     zmq::socket_t socket{context, zmq::socket_type::pull};
     PullGuard guard{context, socket};
+    std::optional<Handover> handover;
+    std::optional<Acceptor> acceptor;
+
+    /// Closes a stranger's connection before the handshake, so its PUSH socket keeps its messages, and tries again.
+    void listen_with_rule(const Endpoint& at, const FindStranger& find_stranger) {
+        handover.emplace(socket);
+        acceptor.emplace(at).start([this, find_stranger, limit = LogLimit{}](const Descriptor& connection) mutable {
+            const auto stranger = find_stranger(connection.get());
+            if (!stranger) handover->pass(connection);
+            else if (limit.may_log(steady_now())) print_send_notice(stranger_text(*stranger, "--allow-anonymous"));
+        });
+    }
 };
 
 /// The address is PORT, or HOST:PORT with an optional "tcp://".
-Result<std::unique_ptr<PullPort>> bind_pull(const SendOptions& options) {
+Result<std::unique_ptr<PullPort>> bind_pull(const SendOptions& options, const client::Options& ring) {
     auto address = options.pull;
     if (address.starts_with("tcp://")) address.erase(0, address.find("//") + 2);
     const bool is_port = address.find(':') == address.npos;
@@ -62,7 +78,8 @@ Result<std::unique_ptr<PullPort>> bind_pull(const SendOptions& options) {
         socket.set(zmq::sockopt::rcvhwm, queued_per_sender_max);
         socket.set(zmq::sockopt::rcvtimeo, receive_timeout_ms);
         socket.set(zmq::sockopt::ipv6, host == "*" || is_ipv6(host));
-        socket.bind(tcp_address(host, at->port));
+        if (options.allow_anonymous) socket.bind(tcp_address(host, at->port));
+        else port->listen_with_rule({host, at->port}, rule_of_ring(ring, options.find_folder));
         return port;
     } catch (const zmq::error_t& error) {
         return failure(ErrorCode::bad_configuration, error.what(), "choose a free port on this machine");
@@ -173,7 +190,7 @@ Result<int> send_pulled(const SendOptions& options) {
     auto wanted = ANEL_TRY(client_options(options));
     catch_signals();
     raise_descriptor_limit();
-    auto port = bind_pull(options);
+    auto port = bind_pull(options, wanted);
     if (!port) return fail("send", fmt::format("--pull {}: {}", options.pull, port.error().message()), exit_usage);
     Tally tally;
     wanted.on_settled = [&](const Settled& settled) { tally.settled(settled); };

@@ -47,6 +47,14 @@ Account Account::of(uid_t uid, gid_t gid) {
     return account;
 }
 
+std::optional<uid_t> user_named(const char* name) {
+    passwd entry{};
+    passwd* found = nullptr;
+    std::array<char, 16 * 1024> texts{};
+    ::getpwnam_r(name, &entry, texts.data(), texts.size(), &found);
+    return found != nullptr ? std::optional{entry.pw_uid} : std::nullopt;
+}
+
 bool is_writable_by_others(const struct stat& folder) {
     // Treat any group-writable folder as unsafe, even if its group is trusted. With an ACL, the group write bit can
     // mean that some other user has write access.

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include <filesystem>
+#include <optional>
 #include <vector>
 
 #include "common/base/descriptor.hpp"
@@ -19,6 +20,8 @@ struct Account {
     /// @param gid  the group to use if the user is not in the user database
     [[nodiscard]] static Account of(uid_t uid, gid_t gid);
 };
+/// Looks a user up in the user database.
+[[nodiscard]] std::optional<uid_t> user_named(const char* name);
 /// The group `nogroup`, which owns no files.
 inline constexpr gid_t no_group = 65534;
 

@@ -1,57 +1,27 @@
 #include "common/files/users/permissions.hpp"
 
-#include <linux/posix_acl.h>
-#include <linux/posix_acl_xattr.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <cstdint>
-#include <cstring>
-#include <string>
-#include <tuple>
 #include <vector>
 
 #include "common/files/data_folder/folders.hpp"
+#include "common/files/users/acl.hpp"
 #include "common/files/users/permission_scope.hpp"
 #include "common/files/users/privilege.hpp"
 
 namespace anel {
 namespace {
 
-using Acl = std::vector<posix_acl_xattr_entry>;
-constexpr auto acl_attribute = "system.posix_acl_access";
-constexpr posix_acl_xattr_header acl_header{POSIX_ACL_XATTR_VERSION};
-
-/// Returns no entries if the file has only its mode.
-Acl read_acl(int file) {
-    std::string bytes(static_cast<std::size_t>(std::max<ssize_t>(::fgetxattr(file, acl_attribute, nullptr, 0), 0)), 0);
-    const auto size = bytes.empty() ? 0 : ::fgetxattr(file, acl_attribute, bytes.data(), bytes.size());
-    if (size <= static_cast<ssize_t>(sizeof acl_header)) return {};
-    Acl acl((static_cast<std::size_t>(size) - sizeof acl_header) / sizeof(Acl::value_type));
-    std::memcpy(acl.data(), bytes.data() + sizeof acl_header, acl.size() * sizeof(Acl::value_type));
-    return acl;
-}
-
-bool write_acl(int file, Acl acl) {
-    std::ranges::sort(acl, {}, [](const auto& entry) { return std::tuple{entry.e_tag, entry.e_id}; });
-    std::string bytes{reinterpret_cast<const char*>(&acl_header), sizeof acl_header};
-    bytes.append(reinterpret_cast<const char*>(acl.data()), acl.size() * sizeof(Acl::value_type));
-    return ::fsetxattr(file, acl_attribute, bytes.data(), bytes.size(), 0) == 0;
-}
-
 /// Moves the permissions of the file's group to an entry that names that group.
 Acl with_named_group(Acl acl, const struct stat& status) {
-    const auto entry = [&](std::uint16_t tag, unsigned shift) {
-        return posix_acl_xattr_entry{tag, static_cast<std::uint16_t>(status.st_mode >> shift & 7U), ~0U};
-    };
-    if (acl.empty()) acl = {entry(ACL_USER_OBJ, 6), entry(ACL_GROUP_OBJ, 3), entry(ACL_MASK, 3), entry(ACL_OTHER, 0)};
+    if (acl.empty()) acl = acl_of_mode(status.st_mode);
     std::erase_if(acl, [&](const auto& one) { return one.e_tag == ACL_GROUP && one.e_id == status.st_gid; });
     for (auto& one : acl) {
         if (one.e_tag == ACL_GROUP_OBJ) one = {ACL_GROUP, one.e_perm, status.st_gid};
     }
-    acl.push_back(entry(ACL_GROUP_OBJ, 0));
+    acl.push_back({ACL_GROUP_OBJ, static_cast<std::uint16_t>(status.st_mode & S_IRWXO), ~0U});
     return acl;
 }
 

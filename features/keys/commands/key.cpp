@@ -218,15 +218,18 @@ Result<int> list_keys(const Folders& folders, const KeyOptions& options) {
     }
     if (options.json) print_json({{"keys", list}});
     else if (files.empty())
-        fmt::print("{}\n", keys_are_needed(folders).value_or(true)
-                               ? no_client_keys_warning
-                               : "no client has a key: the ring is open to every user of this machine");
+        fmt::print("{}\n",
+                   keys_are_needed(folders).value_or(true)
+                       ? no_client_keys_warning
+                       : "no client has a key: the ring is open to every user of this machine who may read its output");
     return exit_code;
 }
 
 auto last_key_error(const std::string& name) {
     return refusal(
-        fmt::format("{} has the last key, and removing it opens the ring to every user of this machine", name),
+        fmt::format(
+            "{} has the last key, and removing it opens the ring to every user of this machine who may read its output",
+            name),
         "create another key first, or pass --open");
 }
 
@@ -363,7 +366,8 @@ Command key_command() {
     command.add("--out", &options->out,
                 "For new: key file to write, or - for standard output (default: NAME.key_secret)", "FILE");
     command.add("--open", &options->open,
-                "For remove: allow removing the last key, which opens the ring to every user of this machine");
+                "For remove: allow removing the last key, which opens the ring to every user of this machine who may "
+                "read its output");
     command.add("--json", &options->json, "For list: print JSON");
     command.footer =
         "Once a key exists, the nodes accept only clients with a key. No restart is needed.\n"

@@ -234,7 +234,7 @@ private:
         children_.read_logs([this](const auto& child, const auto& line) { notices_.show_logged(child, line); });
     }
 
-    /// A PULL port accepts messages from anybody, so it never gets a key, and a ring with keys has none.
+    /// A PULL port does not know its senders, so it never gets a key, and a ring with keys has none.
     Result<void> start_pull() {
         if (open_key_folders(options_.ring.data).and_then(keys_are_needed).value_or(false)) return {};
         const auto port = port_if_free(options_.pull_port, "there is no PULL port", "--pull-port");
@@ -243,7 +243,7 @@ private:
         return children_.start({"pull",
                                 {(program_folder() / "anel").string(), "send", "--quiet", "--pull",
                                  std::to_string(port), "--nodes", ring_.addresses()},
-                                {{"ANEL_KEY", ""}},
+                                {{"ANEL_KEY", ""}, {"ANEL_DATA", options_.ring.data.string()}},
                                 options_.ring.logs / "pull.log"});
     }
 

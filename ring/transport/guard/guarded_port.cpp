@@ -20,15 +20,17 @@ constexpr std::uint64_t bytes_to_stranger_max = 256;
 
 }  // namespace
 
-GuardedPort::GuardedPort(Guard& guard, zmq::context_t& context, Socket& of, const Endpoint& at,
-                         std::size_t connections_max, std::atomic<std::uint64_t>* open)
+GuardedPort::GuardedPort(Guard& guard, zmq::context_t& context, Socket& of,
+                         const std::function<std::uint16_t()>& listen, std::size_t connections_max,
+                         std::atomic<std::uint64_t>* open, Audience audience)
     : guard_{guard},
       connections_max_{connections_max},
       open_{open},
+      audience_{audience},
       encrypted_{of.raw().get(zmq::sockopt::mechanism) == ZMQ_CURVE},
       is_link_{of.raw().get(zmq::sockopt::type) == ZMQ_PAIR},
       monitor_{context, of.raw()},
-      port_{listen_at(of, at)} {
+      port_{listen()} {
     const auto lock = guard_.pause();
     guard_.ports_.push_back(this);
 }
@@ -134,6 +136,10 @@ std::size_t GuardedPort::cut_all() {
 }
 
 std::size_t GuardedPort::cut_unauthenticated(std::optional<std::uint64_t> allowed) {
+    if (audience_ == Audience::strangers && !allowed && uncut_ > 0) {
+        guard_.stranger_cut_at_ = Guard::Clock::now();
+        return cut_all();
+    }
     const auto before = uncut_;
     for (auto next = unauthenticated_.begin(); next != unauthenticated_.end();) {
         const int descriptor = *next++;

@@ -18,12 +18,19 @@ namespace anel {
 
 class GuardedPort {
 public:
+    /// Strangers are never served, so they are the first to go when memory runs low.
+    enum class Audience { served, strangers };
+
     /// Throws zmq::error_t if the address cannot be bound.
     /// @param of  must outlive this object
     /// @param open  counts the open connections. Pass null for a port between nodes, which is exempt from the memory
     ///     limit
     GuardedPort(Guard& guard, zmq::context_t& context, Socket& of, const Endpoint& at, std::size_t connections_max,
-                std::atomic<std::uint64_t>* open);
+                std::atomic<std::uint64_t>* open)
+        : GuardedPort{guard, context, of, [&] { return listen_at(of, at); }, connections_max, open} {}
+    /// @param listen  makes the socket take connections, and returns their port
+    GuardedPort(Guard& guard, zmq::context_t& context, Socket& of, const std::function<std::uint16_t()>& listen,
+                std::size_t connections_max, std::atomic<std::uint64_t>* open, Audience audience = Audience::served);
     GuardedPort(const GuardedPort&) = delete;
     GuardedPort& operator=(const GuardedPort&) = delete;
     ~GuardedPort();
@@ -63,6 +70,7 @@ private:
     Guard& guard_;
     std::size_t connections_max_;
     std::atomic<std::uint64_t>* open_;
+    Audience audience_;
     bool encrypted_;
     bool is_link_;     ///< nodes close links at any time, also during the handshake
     Monitor monitor_;  ///< created before binding, so that it sees every connection

@@ -20,8 +20,6 @@ constexpr auto several_frames_hint =
 constexpr auto unread_hint =
     "the node closed a connection that had too many unread answers, so some of its messages may be lost. Read each "
     "answer, or PUSH to anel send --pull (port 5555 in the demo)";
-constexpr auto other_protocol_hint =
-    "this is a ZeroMQ port, but the peer sent something else, such as an HTTP request; nothing was stored";
 
 }  // namespace
 
@@ -29,7 +27,14 @@ PublicPort::Bound::Bound(const PublicPort& port)
     : own{port.keys_.own},
       socket{open_socket(port.context_, port.options_.kind, port.options_.frame_bytes_max, {},
                          {own.value_or(KeyPair{}), {}})},
-      guarded{port.options_.guard,       port.context_, socket, port.at_, port.options_.connections_max,
+      gate{port.has_gate() ? std::make_unique<Gate>(port.options_.guard, port.context_, port.at_, port.options_.kind,
+                                                    port.options_.frame_bytes_max)
+                           : nullptr},
+      guarded{port.options_.guard,
+              port.context_,
+              socket,
+              [&] { return gate ? gate->open(socket, port.options_.find_stranger) : listen_at(socket, port.at_); },
+              port.options_.connections_max,
               &port.options_.connections},
       outbox{socket, port.options_.guard.memory_bytes() / 14 + port.options_.more_unsent_bytes,
              [this, &guard = port.options_.guard](int descriptor) {
@@ -44,12 +49,6 @@ PublicPort::PublicPort(zmq::context_t& context, Endpoint at, const Options& opti
 
 const KnownClient* PublicPort::client_of(const std::string& key) const {
     return options_.kind == SocketKind::feed_port ? keys_.at_feed(key) : keys_.at_client_port(key);
-}
-
-/// libzmq does not report the address of a peer that is older than ZMTP 3. If other machines can reach the port, such a
-/// peer counts as one of them.
-bool PublicPort::is_closed_to(std::string_view numeric_host) {
-    return !keys_.needed && checks_peers_ && !local_.contains(numeric_host);
 }
 
 /// Returns true if the socket is bound with the current encryption mode and key pair. If the key pair can no longer be
@@ -90,10 +89,12 @@ Result<void> PublicPort::set_client_keys(const ClientKeys& keys) {
 
 void PublicPort::watch(PollSet& set) {
     if (bound_) set.add(bound_->socket, readable_);
+    if (bound_ && bound_->gate) bound_->gate->watch(set);
     reads_left_ = reads_per_turn;
 }
 
 std::optional<PublicPort::Message> PublicPort::receive() {
+    if (bound_ && bound_->gate) bound_->gate->refuse_strangers();
     while (readable_ && reads_left_-- > 0) {
         auto received = receive_from_peer(bound_->socket, options_.frame_bytes_max,
                                           keys_.needed ? Lookup::address_and_key : Lookup::address);
@@ -130,9 +131,7 @@ std::optional<PublicPort::Message> PublicPort::receive() {
             bound_->outbox.arrived(sender, descriptor, true);
             (void)send(sender, Blob::of(encode(ClientReply{TextError{RejectCode::malformed, several_frames_hint}})));
         }
-        const bool needs_key = is_closed_to(address);
-        if (needs_key) refusals().add(&RefusalCounters::unknown_key, address, needs_key_text);
-        return Message{std::move(request), client, needs_key, std::move(address)};
+        return Message{std::move(request), client, std::move(address)};
     }
     readable_ = false;
     return std::nullopt;

@@ -1,23 +1,20 @@
 // The ROUTER socket for clients or feed readers. Until the first client key is created, connections are unencrypted,
-// and only this machine is served. After that, the port requires CURVE authentication and tracks the key of each
+// and a Gate decides who is served. After that, the port requires CURVE authentication and tracks the key of each
 // connection.
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "ring/core/io.hpp"
 #include "ring/transport/client_keys.hpp"
+#include "ring/transport/guard/gate.hpp"
 #include "ring/transport/guard/guarded_port.hpp"
-#include "ring/transport/guard/local_peers.hpp"
 #include "ring/transport/guard/outbox.hpp"
 
 namespace anel {
-
-inline constexpr const char* needs_key_text =
-    "this ring has no keys, so it serves only its own machine: create a key there with anel key new and give it to the "
-    "client, or set ANEL_ALLOW_ANONYMOUS=on for the nodes";
 
 class PublicPort {
 public:
@@ -27,13 +24,12 @@ public:
         Guard& guard;  ///< must outlive the port
         std::size_t connections_max;
         std::atomic<std::uint64_t>& connections;  ///< counts open connections; must outlive the port
-        bool allow_anonymous = false;             ///< serves other machines even if the ring has no keys
+        FindStranger find_stranger{};             ///< if empty, a ring without keys serves everybody
         std::uint64_t more_unsent_bytes = 0;      ///< for answers that the caller limits itself
     };
     struct Message {
         std::optional<ClientArrived> request;  ///< unset if the framing is invalid
         const KnownClient* client;             ///< null if authentication is off; invalidated by set_client_keys()
-        bool needs_key;                        ///< the caller must refuse it with `needs_key_text`
         std::string address;                   ///< the sender's numeric host
     };
 
@@ -47,13 +43,13 @@ public:
     [[nodiscard]] Result<void> set_client_keys(const ClientKeys& keys);
     [[nodiscard]] bool keys_needed() const { return keys_.needed; }
     [[nodiscard]] bool has_stale_keys() const { return keys_.are_stale(); }
-    /// Whether a client on this host is refused because the ring has no keys.
-    [[nodiscard]] bool is_closed_to(std::string_view numeric_host);
+    /// Whether only some users of this machine are served, because the ring has no keys.
+    [[nodiscard]] bool has_gate() const { return !keys_.needed && options_.find_stranger; }
     [[nodiscard]] std::uint16_t port() const { return at_.port; }
 
     /// Call this at the start of each loop cycle.
     void watch(PollSet& set);
-    [[nodiscard]] bool readable() const { return readable_; }
+    [[nodiscard]] bool readable() const { return readable_ || (bound_ && bound_->gate && bound_->gate->readable()); }
     /// Returns nullopt if no message is available or this cycle's limit has been reached.
     [[nodiscard]] std::optional<Message> receive();
     /// Never blocks. Returns false if the connection has ended. On the client port, each plain text must get exactly
@@ -74,7 +70,8 @@ private:
 
         std::optional<KeyPair> own;  ///< unset if the port is not encrypted
         Socket socket;
-        GuardedPort guarded;  ///< destroyed before the socket
+        std::unique_ptr<Gate> gate;  ///< null if the socket listens by itself
+        GuardedPort guarded;         ///< destroyed before the socket
         Outbox outbox;
     };
     [[nodiscard]] bool speaks_as_it_should() const;
@@ -86,8 +83,6 @@ private:
     Endpoint at_;
     Options options_;
     ClientKeys keys_;
-    bool checks_peers_ = !options_.allow_anonymous && listens_on_network(at_.host);
-    LocalPeers local_;
     std::optional<Bound> bound_;  ///< unset while the port is closed
     std::chrono::steady_clock::time_point closed_at_{};
     std::map<int, std::string> speakers_;  ///< maps each descriptor to the key of its last sender

@@ -120,7 +120,8 @@ class OwnRingOnly(WithRing):
             user = {"user": NOBODY, "group": NOBODY, "extra_groups": []} if os.geteuid() == 0 else {}
             return subprocess.run([ANEL, *command], env=PLAIN | {"ANEL_DATA": str(self.data)}, cwd="/", timeout=TIMEOUT,
                                   capture_output=True, text=True, check=False, **user)
-        os.chmod(self.ring.folder, 0o755)
+        for path in self.ring.folder, self.other.folder, self.other.data, f"{self.other.data}/output.txt":
+            os.chmod(path, 0o755)
         for hidden in ".anel", ".anel/nodes", ".anel/nodes/0":
             (self.data / hidden).chmod(0)
             for command in ["send", "stray"], ["rotate"], ["status"]:

@@ -185,7 +185,7 @@ class Feeds(unittest.TestCase):
             push_text(ring, 0, "still here")
 
     def test_stalled_readers_from_one_address_cannot_block_other_readers(self):
-        with Ring(BINARIES, 1, feeds=True) as ring, contextlib.ExitStack() as sockets:
+        with Ring(BINARIES, 1, settings={"ANEL_ALLOW_ANONYMOUS": "on"}, feeds=True) as ring, contextlib.ExitStack() as sockets:
             ring.wait_healthy()
             for _ in range(30):
                 push_text(ring, 0, "x" * 10_000)

@@ -2,4 +2,5 @@
 anel_test(admission SANITIZED)
 anel_test(keys SANITIZED)
 anel_test(senders)
-anel_test(other_machine TIER full PACKAGES iproute2)
+anel_test(local_users TIER full SANITIZED)
+anel_test(other_machine TIER full PACKAGES iproute2 iptables)

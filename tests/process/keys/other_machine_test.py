@@ -5,10 +5,12 @@ import subprocess
 import sys
 import unittest
 
-from tests.support.harness import BINARIES, TIMEOUT, enter_namespaces, wait_until
-from tests.support.other_machine import HERE, HERE_IPV6, other_machine
+import anel
+
+from tests.support.harness import BINARIES, TIMEOUT, enter_namespaces, run_captured, wait_until
+from tests.support.other_machine import HERE, HERE_IPV6, THERE, LoopbackRing, other_machine
 from tests.support.readers import ANEL
-from tests.support.ring import Ring, file_bytes, push_text
+from tests.support.ring import file_bytes
 
 CURES = r"anel key new.*ANEL_ALLOW_ANONYMOUS=on"
 # Each program takes the addresses of a node and of its feed.
@@ -34,9 +36,9 @@ class OtherMachine(unittest.TestCase):
         cls.there = cls.enterClassContext(other_machine())
 
     def ring(self, nodes=1, host=HERE, **settings):
-        ring = self.enterContext(Ring(BINARIES, nodes, settings={"ANEL_BIND": "*"} | settings, host=host, feeds=True))
+        ring = self.enterContext(LoopbackRing(BINARIES, nodes, settings={"ANEL_BIND": "*"} | settings, host=host, feeds=True))
         ring.wait_healthy()
-        push_text(ring, 0, "salary")  # from this machine, through its address on the network
+        self.assertEqual(ring.anel("send", "salary").returncode, 0)  # from this machine, through its address on the network
         return ring
 
     def run_there(self, *command):
@@ -75,6 +77,24 @@ class OtherMachine(unittest.TestCase):
         ring = self.ring()
         self.assertEqual(ring.anel("send", "--nodes", f"[{HERE_IPV6}]:{ring.nodes[0].port}", "x").returncode, 0)
         self.check_refused(ANEL, "send", "--nodes", f"[{HERE_IPV6}]:{ring.nodes[0].port}", "x")
+
+    def test_a_forwarder_at_the_machines_own_address_is_refused_and_libraries_fail_over_on_loopback(self):
+        ring = self.ring(2)
+        self.there = []
+        self.check_refused(sys.executable, "-c", PLAIN_TEXT, f"{HERE}:{ring.nodes[0].port}")
+        self.assertEqual(run_captured([ANEL, "status", ring.data]).returncode, 0)
+        self.assertEqual(file_bytes(ring.nodes[1].log).count(b"warning"), 0)
+        with anel.Client(f"127.0.0.1:{ring.nodes[0].port}") as client:
+            client.send("before")
+            ring.nodes[0].stop()
+            client.send("after", timeout=TIMEOUT)
+
+    def test_commands_still_reach_a_port_of_this_machine_that_is_forwarded_to_a_container(self):
+        ring = self.ring(ANEL_ALLOW_ANONYMOUS="on")
+        rule = f"iptables -t nat -A OUTPUT -p tcp -d {THERE} --dport 5001 -j DNAT --to-destination {HERE}:{ring.nodes[0].port}"
+        subprocess.run([*self.there, *rule.split()], check=True)
+        subprocess.run([*self.there, *"ip link set lo up".split()], check=True)
+        self.assertEqual(self.run_there(ANEL, "send", "--nodes", f"{THERE}:5001", "x").returncode, 0)
 
     def test_a_key_lets_the_machine_in_until_a_restore_from_before_that_key(self):
         ring = self.ring()

@@ -4,7 +4,8 @@ import subprocess
 import unittest
 
 from tests.process.ring import addresses_test
-from tests.support.process import BINARIES, Ring, enter_namespaces, main
+from tests.support.other_machine import LoopbackRing
+from tests.support.process import BINARIES, enter_namespaces, main
 
 FIRST, SECOND = "10.99.0.1", "10.99.0.2"
 NETWORK = ("echo 1 >/proc/sys/net/ipv6/conf/all/disable_ipv6 && "
@@ -17,8 +18,9 @@ class WithoutIpv6(unittest.TestCase):
     test_a_node_is_reached_over_ipv4 = addresses_test.Addresses.test_a_node_is_reached_over_ipv4
 
     def test_nodes_that_listen_on_the_second_address_find_each_other(self):
-        with Ring(BINARIES, nodes=2, settings={"ANEL_BIND": SECOND}, host=SECOND) as ring:
+        with LoopbackRing(BINARIES, nodes=2, settings={"ANEL_BIND": SECOND}, host=SECOND) as ring:
             ring.wait_healthy()
+            self.assertEqual(ring.anel("send", "to a secondary address").returncode, 0)
 
 
 if __name__ == "__main__":

@@ -70,7 +70,6 @@ BOOST_AUTO_TEST_CASE(a_received_message_identifies_its_connection_even_after_a_p
     BOOST_TEST(received->descriptor >= 0);
 }
 
-// Regression: a stalled node aborted in libzmq when it found a heartbeat of a connection that had closed.
 BOOST_AUTO_TEST_CASE(no_socket_sends_zeromq_heartbeats) {
     zmq::context_t context;
     const NodeKeys keys{*new_key_pair(), new_key_pair()->public_key};

@@ -22,7 +22,8 @@ os.environ["PATH"] += ":/usr/sbin:/sbin"
 QEMU = {"amd64": ["qemu-system-x86_64", "-cpu", "Nehalem"],
         "arm64": ["qemu-system-aarch64", "-machine", "virt", "-cpu", "neoverse-n1"]}
 CONSOLE = {"amd64": "ttyS0", "arm64": "ttyAMA0"}
-MODULES = ["virtio_pci", "virtio_blk", "virtio_console", "virtio_net", "crc32c_generic", "crc32_generic", "ext4"]
+MODULES = ["virtio_pci", "virtio_blk", "virtio_console", "virtio_net", "crc32c_generic", "crc32_generic", "ext4",
+           "tcp_diag"]
 # With random addresses QEMU would have to translate the code of a program again at each of its starts.
 KERNEL_OPTIONS = "loglevel=5 panic=-1 mitigations=off cryptomgr.notests norandmaps"
 

@@ -40,7 +40,7 @@ ALLOWED_INCLUDES = {
     JOURNAL: ["ring/core", *SYSTEM, "ring/ledger/output", "ring/ledger/index", "ring/ledger/record.hpp",
               "ring/ledger/ledger_file.hpp"],
     "ring/ledger": ["ring/core", *SYSTEM],
-    "ring/transport": ["ring/core", "common/os/address.hpp"],
+    "ring/transport": ["ring/core", *(f"{OS}/{name}.hpp" for name in ("acceptor", "address", "keyless_access", "libzmq_workarounds"))],
     "ring/driver": ["ring/core", *SYSTEM, "ring/transport/mailbox.hpp"],
     "ring/example": BASE,
     f"{FEATURES}/*": [*BASE, HTTP, JSON],

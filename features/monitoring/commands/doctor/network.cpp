@@ -128,7 +128,8 @@ std::optional<Finding> check_client_keys(const Settings& settings, const std::st
     if (keys_are_needed(*folders).value_or(true))
         return Finding{Level::warn, "client keys", data, no_client_keys_warning};
     if (!listens_on_network(listens_at))
-        return Finding{Level::ok, "client keys", data, "not needed: the client port is only reachable locally"};
+        return Finding{Level::ok, "client keys", data,
+                       "not needed: only local users who may read output.txt are served"};
     return Finding{Level::warn, "client keys", data,
                    settings.allow_anonymous
                        ? "none, and ANEL_ALLOW_ANONYMOUS is on: anyone who can reach the client port can write; create "

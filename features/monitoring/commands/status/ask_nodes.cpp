@@ -47,8 +47,7 @@ Asked ask(zmq::context_t& context, const std::string& address, int timeout_ms, c
     if (!host) return {{address, std::nullopt, host.error().message()}};
     try {
         client::Dealer dealer{context, key};
-        dealer.open(tcp_address(*host, at->port),
-                    [](zmq::socket_t& socket) { socket.set(zmq::sockopt::reconnect_ivl, 100); });
+        dealer.open({*host, at->port}, [](zmq::socket_t& socket) { socket.set(zmq::sockopt::reconnect_ivl, 100); });
         const auto request = encode(StatusRequest{});
         const auto asked_at = steady_now();
         const std::chrono::milliseconds timeout{timeout_ms};
