@@ -18,7 +18,7 @@ namespace anel::client {
 /// Reads the ZeroMQ greeting (RFC 23) on a new connection, without ever blocking.
 class GreetingProbe {
 public:
-    /// @param endpoint  an address from tcp_address()
+    /// @param endpoint  its host must be numeric
     GreetingProbe(const Endpoint& endpoint, Instant deadline);
 
     /// Becomes readable when poll() can make progress.

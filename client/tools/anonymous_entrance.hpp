@@ -37,14 +37,12 @@ namespace anel::command {
 /// Explains a refusal by that rule.
 /// @param other_cures  options of the command that also let the peer in
 [[nodiscard]] inline std::string stranger_text(const Stranger& stranger, std::string_view other_cures) {
+    const auto who = stranger.user ? fmt::format("user {}", *stranger.user) : "a peer";
     return fmt::format(
-        "{}this port serves only root, its own user, and users who may read the ring's output.txt, at 127.0.0.1 or "
-        "::1: "
-        "add the user to that file's group and let this command see the folder (ANEL_DATA), or start it with {}",
-        stranger.user            ? fmt::format("user {} was refused, because ", *stranger.user)
-        : stranger.error.empty() ? ""
-                                 : stranger.error + "; ",
-        other_cures);
+        "{} was refused, because this port serves only root, its own user, and local users who may read the ring's "
+        "output.txt: add the user to that file's group and let this command see the folder (ANEL_DATA), or start it "
+        "with {}{}{}",
+        who, other_cures, stranger.error.empty() ? "" : "; ", stranger.error);
 }
 
 }  // namespace anel::command

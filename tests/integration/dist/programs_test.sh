@@ -9,6 +9,6 @@ trap 'rm -rf "$folder"' EXIT
 cp "$1"/* "$folder" # the tests need some more programs
 tar --extract --file "$tests"/../build/dist/anel-*-linux-"$(dpkg --print-architecture)".tar.gz -C "$folder" \
     --strip-components 2 --wildcards '*/bin/*'
-for name in process/{ring/lifecycle,keys/keys,monitoring/http,signing/sign,ring/configuration} nats/server_settings; do
+for name in process/{ring/lifecycle,ring/heartbeats,keys/keys,keys/local_users,monitoring/http,signing/sign,ring/configuration} nats/server_settings; do
     ANEL_BIN=$folder /usr/bin/python3 "$tests/${name}_test.py" --failfast
 done

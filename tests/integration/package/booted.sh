@@ -23,6 +23,8 @@ fails as nobody cat $data/output.txt
 [ "$(http_status /picture) $(http_status /metrics)" = "401 200" ]
 useradd -G anel alice
 [ "$(as alice anel read $data --raw)" = one ]
+as alice anel status --healthy >/dev/null
+[[ $(as nobody anel send forged 2>&1 || true) == *"only users who may read"* ]]
 
 echo "the operator's mode survives"
 chmod 755 $data
@@ -83,6 +85,9 @@ echo "the gateway takes a new token without a restart, and cannot read the log"
 post() { python3 -c 'import http.client as h, sys
 c = h.HTTPConnection("127.0.0.1:8090"); c.request("POST", "/message", "posted", {"Authorization": "Bearer " + sys.argv[1]})
 print(c.getresponse().status)' "$1"; }
+systemctl start anel-gateway
+[ "$(post none) $(as nobody bash -c "$(declare -f post); post none")" = "200 403" ]
+systemctl stop anel-gateway
 (umask 027 && echo "first 0123456789abcdef" >/etc/anel-gateway/tokens)
 echo "GATEWAY_OPTIONS=--bind * --tokens /etc/anel-gateway/tokens" >>/etc/anel/gateway.env
 systemctl start anel-gateway
@@ -90,6 +95,7 @@ systemctl start anel-gateway
 echo "second fedcba9876543210" >>/etc/anel-gateway/tokens
 [ "$(post fedcba9876543210)" = 200 ]
 fails as anel-gateway cat $data/output.txt
+[[ $(as anel-gateway anel read 127.0.0.1:7001 2>&1 || true) == *"only users who may read"* ]]
 systemctl stop anel-gateway
 fails systemctl is-failed anel-gateway
 
