@@ -74,7 +74,7 @@ Result<Bytes> from_ring(BytesView frame) {
 }  // namespace
 
 const Build& this_build() {
-    static const Build build{"3.99.0", "1a7e4",
+    static const Build build{"4.99.0", "1a7e4",
                              std::getenv("LATER_DROPS_TODAY") != nullptr
                                  ? std::vector{next_version}
                                  : std::vector{ring_protocol_version, next_version}};

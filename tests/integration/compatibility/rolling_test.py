@@ -25,7 +25,7 @@ class Rolling:
         self.assertRegex(own, r"^\d+\.\d+\.\d+ \(commit \S+\)$")
         later = [node.id for node in self.ring.nodes if node.command == [LATER]]
         others = ["this program"] + [f"node {node.id}" for node in self.ring.nodes if node.id not in later]
-        line = f"versions: {own}: {', '.join(others)}; 3.99.0 (commit 1a7e4): {', '.join(f'node {one}' for one in later)}"
+        line = f"versions: {own}: {', '.join(others)}; 4.99.0 (commit 1a7e4): {', '.join(f'node {one}' for one in later)}"
         lines = self.ring.anel("status", "--timeout", str(TIMEOUT // 2)).stdout.splitlines()
         self.assertEqual([one for one in lines if one.startswith("versions")], [line] if later else [])
         wanted = [[11, 12] if node.id in later else [11] for node in self.ring.nodes]
@@ -56,8 +56,8 @@ class Rolling:
         ring, odd = self.ring, self.ring.nodes[2]
         odd.environment["LATER_DROPS_TODAY"] = "1"
         self.replace(odd, LATER)
-        told = {0: "node 2 cannot be in a ring with this node: it runs Anel 3.99.0 with ring protocol 12, and this one runs",
-                2: "with ring protocol 11, and this one runs 3.99.0 with ring protocol 12"}
+        told = {0: "node 2 cannot be in a ring with this node: it runs Anel 4.99.0 with ring protocol 12, and this one runs",
+                2: "with ring protocol 11, and this one runs 4.99.0 with ring protocol 12"}
         for node, words in told.items():
             wait_until(lambda: words.encode() in file_bytes(ring.nodes[node].log), f"node {node} logs the cause")
             self.assertIn(words, ring.anel("status", "--timeout", str(TIMEOUT // 2)).stdout)

@@ -16,7 +16,7 @@ c = h.HTTPConnection("127.0.0.1:5080"); c.request("GET", sys.argv[1]); print(c.g
 echo "a new installation is closed to other users"
 [[ $(dpkg -i /test/anel.deb) == *"systemctl enable --now"* ]]
 start
-as nobody anel send one
+anel send one
 [[ $(anel settings) == *"every 1d"*zstd* ]]
 fails as nobody cat $data/output.txt
 [[ $(anel read 127.0.0.1:7001 2>&1 || true) == *"needs a key"* ]]

@@ -134,7 +134,7 @@ BOOST_AUTO_TEST_SUITE_END()
 BOOST_AUTO_TEST_CASE(events_do_not_accumulate_on_a_connection_that_is_never_polled) {
     zmq::context_t context;
     Dealer dealer{context};
-    dealer.open("tcp://127.0.0.1:1", [](zmq::socket_t&) {});
+    dealer.open({"127.0.0.1", 1}, [](zmq::socket_t&) {});
     int events = 0;
     // By default, libzmq reconnects within 200 ms, and reports two events each time.
     for (zmq::pollitem_t item{dealer.monitor().handle(), 0, ZMQ_POLLIN, 0}; zmq::poll(&item, 1, 400ms) > 0;) {
