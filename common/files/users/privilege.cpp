@@ -329,6 +329,11 @@ PermissionScope::~PermissionScope() {
     if (std::exchange(current_user, before_) != before_) apply_permissions();
 }
 
+void as_caller(const std::function<void()>& job) {
+    const PermissionScope scope{User::caller};
+    job();
+}
+
 User user_for(const fs::path& path) {
     const auto* place = place_of(path.native());
     return place != nullptr && place->is_target ? User::caller : User::owner;

@@ -13,6 +13,7 @@
 #include <sys/types.h>
 
 #include <filesystem>
+#include <functional>
 #include <optional>
 
 #include "common/base/result.hpp"
@@ -55,6 +56,9 @@ void leave_data_folder();
 /// Fails like read_small_file().
 [[nodiscard]] Result<std::string> read_callers_file(const std::filesystem::path& path,
                                                     std::size_t bytes_max = small_file_bytes_max);
+
+/// Runs `job` with the caller's permissions. Threads that it starts keep them.
+void as_caller(const std::function<void()>& job);
 
 /// Returns the folder's owner, provided that the same user owns a `ledger` file in it. The file proves that this is a
 /// real ledger folder: an attacker could rename someone else's folder to `.anel`, but could not create a file that

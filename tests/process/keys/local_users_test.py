@@ -15,7 +15,7 @@ import msgpack
 
 from tests.process.ring.permissions_test import ACCESS_ACL, GROUP, MASK, OTHERS, OWN_GROUP, OWNER, USER, acl
 from tests.support.gateway import Gateway, read_response, request_bytes
-from tests.support.harness import BINARIES, SEED, TIMEOUT, enter_namespaces, wait_until
+from tests.support.harness import BINARIES, SEED, TIMEOUT, enter_namespaces, run_captured, wait_until
 from tests.support.ports import free_ports
 from tests.support.readers import ANEL
 from tests.support.ring import Ring, file_bytes, is_stopped, push_text
@@ -118,6 +118,16 @@ class Node(WithRing):
         os.chown(self.data, NAMELESS, NAMELESS)
         self.start()
         self.assertEqual(self.served(self.may_write), [0, NAMELESS])
+
+    def test_root_stays_root_for_other_rings_although_it_reads_the_default_folder_as_its_owner(self):
+        self.start()
+        with Ring(BINARIES, 1) as other:
+            other.wait_healthy()
+            for command in ["status", "--healthy"], ["doctor"], ["send", "x"], ["rotate"]:
+                done = run_captured([ANEL, *command, "--timeout", str(TIMEOUT), "--nodes", other.addresses()], text=True,
+                                    env=os.environ | {"ANEL_DATA": str(self.data)})
+                self.assertNotIn("has no keys", done.stdout + done.stderr)
+                self.assertEqual(done.returncode, 0, done)
 
     def test_each_cure_lets_the_user_in(self):
         self.start()

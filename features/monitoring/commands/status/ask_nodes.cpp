@@ -9,6 +9,7 @@
 #include "client/src/dealer.hpp"
 #include "common/base/thread_name.hpp"
 #include "common/cli/console.hpp"
+#include "common/files/users/privilege.hpp"
 #include "common/os/clock.hpp"
 #include "common/protocol/client_protocol.hpp"
 #include "common/reading/cursor.hpp"
@@ -94,6 +95,8 @@ Result<StatusAccess> status_access(const std::filesystem::path& data, const std:
 std::vector<NodeAnswer> ask_all(const std::vector<std::string>& addresses, int timeout_ms, const StatusAccess& access,
                                 const client::NodeDirectory* folder) {
     zmq::context_t context{1};
+    // The first socket starts the thread that connects. Another ring may serve root, but not the owner of our folder.
+    if (folder == nullptr) as_caller([&] { const zmq::socket_t first{context, zmq::socket_type::pair}; });
     const auto key = access.key ? access.key : key_in(access.data);
     const auto ask_one = [&](const std::string& address) {
         name_this_thread("anel-status");
