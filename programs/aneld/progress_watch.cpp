@@ -43,8 +43,7 @@ void ProgressWatch::poll(const std::optional<ReplicaProgress>& replica) {
     if (status.refuses_keys) {
         warnings_.push_back(
             fmt::format("messages with new idempotency keys get busy, because the table has room for {} keys in two "
-                        "minutes. Send bulk "
-                        "loads in a session{}",
+                        "minutes. Send bulk loads in a session{}",
                         std::min(keys_.keys_max, keys_.keys_affordable),
                         keys_.keys_affordable < keys_.keys_max ? ", or raise ANEL_MEMORY_BYTES on all nodes" : ""));
     }

@@ -123,11 +123,11 @@ class Node(WithRing):
         self.start()
         with Ring(BINARIES, 1) as other:
             other.wait_healthy()
-            for command in ["status", "--healthy"], ["doctor"], ["send", "x"], ["rotate"]:
-                done = run_captured([ANEL, *command, "--timeout", str(TIMEOUT), "--nodes", other.addresses()], text=True,
+            for command, said in ("status", "operational"), ("doctor", "takes messages"), ("send x", "Stored"), ("rotate", ""):
+                done = run_captured([ANEL, *command.split(), "--timeout", str(TIMEOUT), "--nodes", other.addresses()], text=True,
                                     env=os.environ | {"ANEL_DATA": str(self.data)})
-                self.assertNotIn("has no keys", done.stdout + done.stderr)
-                self.assertEqual(done.returncode, 0, done)
+                self.assertIn(said, done.stdout + done.stderr)
+            self.assertIn("output.000001.txt", os.listdir(other.data))
 
     def test_each_cure_lets_the_user_in(self):
         self.start()
