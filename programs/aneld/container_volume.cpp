@@ -28,7 +28,8 @@ Result<void> check_is_on_volume(const std::filesystem::path& data_folder) {
     return failure(
         ErrorCode::folder_unusable,
         fmt::format("{} is not on a volume, so its messages would vanish with this container", folder.string()),
-        fmt::format("add -v NAME:{0} to the container, or --tmpfs {0}:mode=1777 for a test", folder.string()));
+        fmt::format("add -v NAME:{0} to the container, or --tmpfs {0}:uid={1} for a test", folder.string(),
+                    ::geteuid()));
 }
 
 }  // namespace anel
