@@ -52,6 +52,7 @@ class FullKeyTable(unittest.TestCase):
             first = request_text(ring, 0, b"key=first", b"first")
             stored = bulk_load(ring, 0, 450_000)
             ring.nodes[1].pause()
+            request_text(ring, 0, b"an idle ring would not notice the pause")
             ring.wait_healthy([0])
             stored = bulk_load(ring, stored, 600_000)
             if time.monotonic() - began < 100:  # or else keys have expired, and made room
