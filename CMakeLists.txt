@@ -58,9 +58,6 @@ set_target_properties(PkgConfig::zmq PROPERTIES INTERFACE_INCLUDE_DIRECTORIES ${
 if(NOT TARGET fmt::fmt)  # a parent project may bring its own
   find_package(fmt REQUIRED)
 endif()
-if(NOT TARGET tl::expected)
-  find_package(tl-expected REQUIRED)
-endif()
 find_package(Threads REQUIRED)
 # The C++ version of msgpack-c has headers only. We search for them directly, because the name of its CMake package
 # changes between releases, and on Debian 12 the C library has a package of the same name.

@@ -21,7 +21,6 @@ dependencies:
   - libboost-devel
   - prometheus-cpp
   - fmt
-  - cpp-expected
   - nlohmann_json
   - tsl_robin_map
   - isa-l

@@ -61,7 +61,7 @@ FROM mambaorg/micromamba:2 AS micromamba
 FROM base AS build
 RUN apt-get update \
     && apt-get install -y --no-install-recommends libc6-dev binutils ninja-build pkg-config libzmq3-dev cppzmq-dev \
-        libmsgpack-cxx-dev libboost-dev libboost-program-options-dev libfmt-dev libexpected-dev \
+        libmsgpack-cxx-dev libboost-dev libboost-program-options-dev libfmt-dev \
         nlohmann-json3-dev libxxhash-dev prometheus-cpp-dev libssl-dev libzstd-dev \
         zlib1g-dev libisal-dev robin-map-dev \
     && rm -rf /var/lib/apt/lists/*

@@ -46,7 +46,7 @@ int main(int argc, char** argv) {
     if (sqlite3_open(argv[3], &database) != SQLITE_OK) fail(sqlite3_errmsg(database));
     execute("PRAGMA synchronous = EXTRA");  // so that a commit survives a power cut
     execute("CREATE TABLE IF NOT EXISTS anel(name TEXT PRIMARY KEY, state TEXT)");
-    const auto save = [&](const std::string& state) -> tl::expected<void, std::string> {
+    const auto save = [&](const std::string& state) -> std::expected<void, std::string> {
         execute("REPLACE INTO anel VALUES (?, ?)", {name, state});
         return {};
     };

@@ -14,7 +14,7 @@ namespace anel::client {
 /// Fails with `bad_configuration` if an option is invalid.
 [[nodiscard]] Result<void> check(const Options& options);
 
-[[nodiscard]] inline tl::unexpected<Error> bad_option(std::string cause, Hint hint = {}) {
+[[nodiscard]] inline std::unexpected<Error> bad_option(std::string cause, Hint hint = {}) {
     return failure(ErrorCode::bad_configuration, std::move(cause), std::move(hint));
 }
 /// Converts an internal error to the one that open() returns.

@@ -12,7 +12,7 @@
 namespace anel::client {
 
 Expected<Client> Client::open(Options options) {
-    return Client{ANEL_TRY(Shell::start(std::move(options)).map_error(cannot_start))};
+    return Client{ANEL_TRY(Shell::start(std::move(options)).transform_error(cannot_start))};
 }
 
 Client::Client(ProcessLocal<Shell> shell) : shell_{std::move(shell)} {}
@@ -39,22 +39,24 @@ std::future<Outcome> Client::push(std::string_view payload, Timestamp timestamp)
     return future;
 }
 
-tl::expected<Ordinal, Refused> Client::push(std::string_view payload, Timestamp timestamp, Callback callback) {
-    return shell_->push({&payload, 1}, timestamp, std::move(callback)).map([](Taken taken) { return taken.last; });
+std::expected<Ordinal, Refused> Client::push(std::string_view payload, Timestamp timestamp, Callback callback) {
+    return shell_->push({&payload, 1}, timestamp, std::move(callback)).transform([](Taken taken) {
+        return taken.last;
+    });
 }
 
-tl::expected<Ordinal, Refused> Client::post(std::string_view payload, Timestamp timestamp) {
+std::expected<Ordinal, Refused> Client::post(std::string_view payload, Timestamp timestamp) {
     return push(payload, timestamp, {});
 }
 
-tl::expected<Taken, Refused> Client::post(std::span<const std::string_view> payloads, Timestamp timestamp) {
+std::expected<Taken, Refused> Client::post(std::span<const std::string_view> payloads, Timestamp timestamp) {
     return shell_->push(payloads, timestamp, {});
 }
 
-tl::expected<Ordinal, Refused> post_keyed(Client& client, const IdempotencyKey& key,
-                                          std::span<const std::string_view> payloads, Timestamp timestamp) {
+std::expected<Ordinal, Refused> post_keyed(Client& client, const IdempotencyKey& key,
+                                           std::span<const std::string_view> payloads, Timestamp timestamp) {
     if (payloads.size() > limits::batch_messages_max)
-        return tl::unexpected{Refused{Code::too_large, "one idempotency key covers at most 65535 messages"}};
+        return std::unexpected{Refused{Code::too_large, "one idempotency key covers at most 65535 messages"}};
     std::vector<Message> messages;
     messages.reserve(payloads.size());
     for (const auto payload : payloads) messages.push_back({timestamp, payload});

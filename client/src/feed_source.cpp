@@ -87,7 +87,7 @@ ReadResult<std::optional<CommittedCursor>> FeedSource::commit_cursor(const Commi
     if (!answer && !is_final(answer.error().fault) && committer_->asker_.feeds().size() < asker_.feeds().size()) {
         answer.error().text += "; in a replicated ring, the reader name is stored on the first feed";
     }
-    if (!answer) return tl::unexpected{std::move(answer.error())};
+    if (!answer) return std::unexpected{std::move(answer.error())};
     if (!*answer) return read_failure(ReadFault::unreachable, "the commit timed out; check the node's disk");
     const auto& committed = std::get<CommittedCursor>(**answer);
     if (!committed.is_replica) return committed;
@@ -136,7 +136,7 @@ std::optional<FeedAnswer> FeedSource::take(Links::Arrival arrival) {
 ReadResult<void> FeedSource::perform_actions() {
     auto error = asker_.take_error();
     for (const auto& action : asker_.take_actions()) links_.perform(action);
-    if (error) return tl::unexpected{std::move(*error)};
+    if (error) return std::unexpected{std::move(*error)};
     return {};
 }
 

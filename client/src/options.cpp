@@ -54,7 +54,7 @@ static Result<std::vector<std::string>> nodes_in(const std::string& text) {
 }
 
 Expected<std::vector<std::string>> parse_nodes(const std::string& text) {
-    return nodes_in(text).map_error(cannot_start);
+    return nodes_in(text).transform_error(cannot_start);
 }
 
 Result<void> check(const Options& options) {

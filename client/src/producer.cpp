@@ -17,14 +17,14 @@
 namespace anel::client {
 namespace {
 
-using Done = tl::expected<void, ClientError>;
+using Done = std::expected<void, ClientError>;
 
 /// The maximum number of unfinished attempts to take over the session that are kept in the saved state. Such an attempt
 /// can still succeed later if its hello is queued on a frozen node.
 constexpr std::size_t tried_instances_max = 8;
 
-tl::unexpected<ClientError> producer_error(Code code, std::string text) {
-    return tl::unexpected{ClientError{code, std::move(text)}};
+std::unexpected<ClientError> producer_error(Code code, std::string text) {
+    return std::unexpected{ClientError{code, std::move(text)}};
 }
 
 }  // namespace
@@ -37,8 +37,8 @@ public:
 
     /// Checks that one of this producer's earlier instances still owns the session, by sending a hello for each. Then
     /// takes over the session with a new instance.
-    tl::expected<std::uint64_t, ClientError> resume(std::chrono::milliseconds timeout) {
-        if (is_inherited()) return tl::unexpected{ForkGuard::error()};
+    std::expected<std::uint64_t, ClientError> resume(std::chrono::milliseconds timeout) {
+        if (is_inherited()) return std::unexpected{ForkGuard::error()};
         const auto deadline = deadline_after(timeout);
         while (!failure && !next_number) {
             if (shell) ANEL_TRY(shell->wait_for_welcome(time_until(deadline)));
@@ -47,7 +47,7 @@ public:
             failure = done.error();
             shell.reset();
         }
-        if (failure) return tl::unexpected{*failure};
+        if (failure) return std::unexpected{*failure};
         return state_.count;
     }
 
@@ -116,7 +116,7 @@ private:
         probes_.pop_front();
         if (!session.welcomed) {
             if (session.ended->code == Code::conflict && !probes_.empty()) return {};
-            if (session.ended->code != Code::session_retired || !is_first_run()) return tl::unexpected{*session.ended};
+            if (session.ended->code != Code::session_retired || !is_first_run()) return std::unexpected{*session.ended};
         }
         probes_.clear();
         return advance_to(session);
@@ -124,7 +124,7 @@ private:
 
     Done on_takeover() {
         const auto session = shell->session_state();
-        if (!session.welcomed) return tl::unexpected{*session.ended};
+        if (!session.welcomed) return std::unexpected{*session.ended};
         // More of the previous run's messages may have been written since the probe.
         ANEL_TRY(advance_to(session));
         state_.instance = state_.tried.back();
@@ -163,12 +163,12 @@ private:
         state_ = {.count = state_.count};
         auto error = stale_error();
         if (const auto saved = save(); !saved) {
-            error.value().text += fmt::format(" (this error could not be stored: {})", saved.error().text);
+            error.error().text += fmt::format(" (this error could not be stored: {})", saved.error().text);
         }
         return error;
     }
 
-    [[nodiscard]] tl::unexpected<ClientError> stale_error() const {
+    [[nodiscard]] std::unexpected<ClientError> stale_error() const {
         return producer_error(
             Code::state_stale,
             fmt::format("the ring has acked {} of client id '{}', more than the application has produced, so the "
@@ -194,8 +194,8 @@ private:
 Expected<Producer> Producer::open(Options options, ProducerOptions producer_options) {
     if (options.client_id.empty() || !producer_options.save_state)
         return producer_error(Code::cannot_start, "a producer needs a client id, and a function that saves its state");
-    ANEL_TRY(check(options).map_error(cannot_start));
-    if (options.key_file) ANEL_TRY(read_key(*options.key_file).map_error(cannot_start));
+    ANEL_TRY(check(options).transform_error(cannot_start));
+    if (options.key_file) ANEL_TRY(read_key(*options.key_file).transform_error(cannot_start));
     return Producer{make_process_local<Body>(std::move(options), std::move(producer_options))};
 }
 
@@ -203,20 +203,20 @@ Producer::Producer(ProcessLocal<Body> body) : body_{std::move(body)} {}
 
 std::string Producer::state_at(std::uint64_t count) { return to_text(ProducerState{.count = count, .is_reset = true}); }
 
-tl::expected<std::uint64_t, ClientError> Producer::resume(std::chrono::milliseconds timeout) {
+std::expected<std::uint64_t, ClientError> Producer::resume(std::chrono::milliseconds timeout) {
     return body_->resume(timeout);
 }
 
-tl::expected<Ordinal, Refused> Producer::post(std::uint64_t number, std::string_view payload, Timestamp timestamp) {
-    return post(number, {&payload, 1}, timestamp).map([](Taken taken) { return taken.last; });
+std::expected<Ordinal, Refused> Producer::post(std::uint64_t number, std::string_view payload, Timestamp timestamp) {
+    return post(number, {&payload, 1}, timestamp).transform([](Taken taken) { return taken.last; });
 }
 
-tl::expected<Taken, Refused> Producer::post(std::uint64_t first, std::span<const std::string_view> payloads,
-                                            Timestamp timestamp) {
+std::expected<Taken, Refused> Producer::post(std::uint64_t first, std::span<const std::string_view> payloads,
+                                             Timestamp timestamp) {
     auto& next = body_->next_number;
-    if (!body_->is_running()) return tl::unexpected{Refused{body_->why_not_running()}};
+    if (!body_->is_running()) return std::unexpected{Refused{body_->why_not_running()}};
     if (first != *next)
-        return tl::unexpected{
+        return std::unexpected{
             Refused{Code::out_of_order, fmt::format("expected message {}, but got {}", *next, first)}};
     const auto taken = ANEL_TRY(body_->shell->push(payloads, timestamp, {}));
     *next += taken.count();
@@ -228,9 +228,9 @@ bool Producer::wait_for_capacity(std::chrono::milliseconds timeout) {
 }
 
 Done Producer::flush(std::chrono::milliseconds timeout) {
-    if (!body_->next_number) return tl::unexpected{body_->why_not_running()};
+    if (!body_->next_number) return std::unexpected{body_->why_not_running()};
     ANEL_TRY(body_->shell->flush(timeout));
-    if (const auto error = ended()) return tl::unexpected{*error};
+    if (const auto error = ended()) return std::unexpected{*error};
     return {};
 }
 

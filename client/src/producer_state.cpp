@@ -30,9 +30,9 @@ std::string to_text(const ProducerState& state) {
     return with_crc(text);
 }
 
-tl::expected<ProducerState, ClientError> parse_producer_state(std::string_view text) {
+std::expected<ProducerState, ClientError> parse_producer_state(std::string_view text) {
     if (text.empty()) return ProducerState{};
-    const tl::unexpected damaged{
+    const std::unexpected damaged{
         ClientError{Code::state_damaged, "the saved state is damaged, or was not written by a Producer"}};
     auto rest = text.substr(0, text.rfind(' '));
     if (with_crc(rest) != text) return damaged;
@@ -42,7 +42,7 @@ tl::expected<ProducerState, ClientError> parse_producer_state(std::string_view t
         if (!number) return damaged;
         numbers.push_back(*number);
         if (numbers[0] <= state_version) continue;
-        return tl::unexpected{ClientError{
+        return std::unexpected{ClientError{
             Code::state_newer,
             fmt::format(
                 "the state is newer than this library (it has version {}, and this one reads up to {}): upgrade Anel",

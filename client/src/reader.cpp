@@ -60,13 +60,13 @@ public:
             named_.emplace(*source_, options.name, truth_of(options), [this](const auto& line) { outage_.warn(line); });
     }
 
-    tl::expected<std::optional<ReadMessage>, Unreadable> next(std::chrono::milliseconds timeout) {
-        if (is_inherited()) return tl::unexpected{Unreadable{ForkGuard::error(), {}}};
+    std::expected<std::optional<ReadMessage>, Unreadable> next(std::chrono::milliseconds timeout) {
+        if (is_inherited()) return std::unexpected{Unreadable{ForkGuard::error(), {}}};
         if (!named_ && !received_.empty()) return received_.take();  // nothing else can be due
         const auto deadline = deadline_after(timeout);
         do {
             if (const auto stepped = step(deadline); !stepped) {
-                if (is_final(stepped.error().fault)) return tl::unexpected{unreadable(stepped.error())};
+                if (is_final(stepped.error().fault)) return std::unexpected{unreadable(stepped.error())};
                 last_error_ = stepped.error().text;
             }
             outage_.update(last_error_, now());
@@ -76,13 +76,13 @@ public:
         return received_.take();
     }
 
-    tl::expected<bool, Unreadable> done(std::chrono::milliseconds timeout) {
-        if (is_inherited()) return tl::unexpected{Unreadable{ForkGuard::error(), {}}};
+    std::expected<bool, Unreadable> done(std::chrono::milliseconds timeout) {
+        if (is_inherited()) return std::unexpected{Unreadable{ForkGuard::error(), {}}};
         if (!given_) return true;
         const auto deadline = deadline_after(timeout);
         do {
             const auto committed = named_->commit_cursor(*given_, time_until(deadline));
-            if (!committed && is_final(committed.error().fault)) return tl::unexpected{unreadable(committed.error())};
+            if (!committed && is_final(committed.error().fault)) return std::unexpected{unreadable(committed.error())};
             if (committed && !*committed) continue;
             last_error_ = committed ? "" : committed.error().text;
             if (committed) return true;
@@ -102,11 +102,11 @@ private:
         if (named_ && !given_ && !ANEL_TRY(take_name(deadline))) return {};
         if (named_) ANEL_TRY(named_->commit_if_due(*given_, now()));
         if (!received_.empty()) return {};
-        if (received_.error()) return tl::unexpected{*received_.error()};
+        if (received_.error()) return std::unexpected{*received_.error()};
         const auto rounds = ANEL_TRY(tailer_->next(time_until(deadline)));
         if (!rounds.empty() || tailer_->has_caught_up()) last_error_.clear();
         received_.start(rounds, tailer_->cursor().ledger);
-        if (received_.empty() && received_.error()) return tl::unexpected{*received_.error()};
+        if (received_.empty() && received_.error()) return std::unexpected{*received_.error()};
         return {};
     }
 
@@ -139,18 +139,18 @@ private:
 };
 
 Expected<Reader> Reader::open(const ReaderOptions& options) {
-    const auto selection = ANEL_TRY(selection_of(options).map_error(cannot_start));
-    if (!options.name.empty()) ANEL_TRY(check_reader_name(options.name).map_error(cannot_start));
-    auto source = ANEL_TRY(FeedSource::open(options.feeds, options.key_file).map_error(cannot_start));
+    const auto selection = ANEL_TRY(selection_of(options).transform_error(cannot_start));
+    if (!options.name.empty()) ANEL_TRY(check_reader_name(options.name).transform_error(cannot_start));
+    auto source = ANEL_TRY(FeedSource::open(options.feeds, options.key_file).transform_error(cannot_start));
     return Reader{make_process_local<Body>(std::move(source), selection, options)};
 }
 
 Reader::Reader(ProcessLocal<Body> body) : body_{std::move(body)} {}
 
-tl::expected<std::optional<ReadMessage>, Unreadable> Reader::next(std::chrono::milliseconds timeout) {
+std::expected<std::optional<ReadMessage>, Unreadable> Reader::next(std::chrono::milliseconds timeout) {
     return body_->next(timeout);
 }
-tl::expected<bool, Unreadable> Reader::done(std::chrono::milliseconds timeout) { return body_->done(timeout); }
+std::expected<bool, Unreadable> Reader::done(std::chrono::milliseconds timeout) { return body_->done(timeout); }
 std::optional<ClientError> Reader::last_error() const { return body_->last_error(); }
 
 }  // namespace anel::client

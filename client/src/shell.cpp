@@ -150,15 +150,15 @@ std::optional<Refused> Shell::wait_for_admission(std::string_view payload,
     return refused;
 }
 
-tl::expected<Taken, Refused> Shell::push(std::span<const std::string_view> payloads, Timestamp timestamp,
-                                         Callback callback,
-                                         std::optional<std::chrono::steady_clock::time_point> awaited_until,
-                                         bool is_prompt) {
-    if (is_inherited()) return tl::unexpected{Refused{ForkGuard::error()}};
+std::expected<Taken, Refused> Shell::push(std::span<const std::string_view> payloads, Timestamp timestamp,
+                                          Callback callback,
+                                          std::optional<std::chrono::steady_clock::time_point> awaited_until,
+                                          bool is_prompt) {
+    if (is_inherited()) return std::unexpected{Refused{ForkGuard::error()}};
     if (payloads.empty()) return Taken{.first = {1}, .last = {0}};
     std::unique_lock lock{mutex_};
     if (auto refused = wait_for_admission(payloads.front(), awaited_until, lock))
-        return tl::unexpected{std::move(*refused)};
+        return std::unexpected{std::move(*refused)};
     Taken taken{session_.last_ordinal().next(), {}};
     for (const auto payload : payloads) {
         if (!session_.fits(payload)) break;
@@ -169,9 +169,9 @@ tl::expected<Taken, Refused> Shell::push(std::span<const std::string_view> paylo
     return taken;
 }
 
-tl::expected<Ordinal, Refused> Shell::push_keyed(const IdempotencyKey& key, const std::vector<Message>& messages) {
+std::expected<Ordinal, Refused> Shell::push_keyed(const IdempotencyKey& key, const std::vector<Message>& messages) {
     std::unique_lock lock{mutex_};
-    if (auto refused = session_.refusal({})) return tl::unexpected{std::move(*refused)};
+    if (auto refused = session_.refusal({})) return std::unexpected{std::move(*refused)};
     const auto ordinal = session_.add_keyed(key, messages);
     send_added(ordinal, std::nullopt, std::move(lock));
     return ordinal;
@@ -276,11 +276,11 @@ std::chrono::steady_clock::time_point Shell::end_of_wait(std::chrono::millisecon
 
 template <class Condition>
 Expected<void> Shell::wait_for(std::chrono::milliseconds deadline, Condition condition) {
-    if (is_inherited()) return tl::unexpected{ForkGuard::error()};
+    if (is_inherited()) return std::unexpected{ForkGuard::error()};
     std::unique_lock lock{mutex_};
     if (changed_.wait_until(lock, end_of_wait(deadline), condition)) return {};
     const auto& cause = session_.last_error();
-    return tl::unexpected{ClientError{Code::timeout, cause ? to_text(*cause) : "no answer in time"}};
+    return std::unexpected{ClientError{Code::timeout, cause ? to_text(*cause) : "no answer in time"}};
 }
 
 bool Shell::wait_for_capacity(std::chrono::milliseconds deadline) {

@@ -40,12 +40,12 @@ public:
     /// waiting for room in the window.
     /// @param is_prompt  see Regrouping
     /// @return the ordinals of the accepted messages, or the reason why the first message was refused
-    tl::expected<Taken, Refused> push(std::span<const std::string_view> payloads, Timestamp timestamp,
-                                      Callback callback,
-                                      std::optional<std::chrono::steady_clock::time_point> awaited_until = {},
-                                      bool is_prompt = false);
+    std::expected<Taken, Refused> push(std::span<const std::string_view> payloads, Timestamp timestamp,
+                                       Callback callback,
+                                       std::optional<std::chrono::steady_clock::time_point> awaited_until = {},
+                                       bool is_prompt = false);
     /// See post_keyed().
-    tl::expected<Ordinal, Refused> push_keyed(const IdempotencyKey& key, const std::vector<Message>& messages);
+    std::expected<Ordinal, Refused> push_keyed(const IdempotencyKey& key, const std::vector<Message>& messages);
     Outcome send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds deadline);
     Outcome send_keyed(const IdempotencyKey& key, const Message& message, std::chrono::milliseconds deadline);
     bool wait_for_capacity(std::chrono::milliseconds deadline);

@@ -16,8 +16,8 @@ namespace anel {
 /// Returns an `unsupported` error.
 /// @param what  the name of the file or stream
 /// @param known  the newest version that this release can read
-[[nodiscard]] inline tl::unexpected<Error> newer_format(std::string_view what, std::uint64_t found,
-                                                        std::uint64_t known) {
+[[nodiscard]] inline std::unexpected<Error> newer_format(std::string_view what, std::uint64_t found,
+                                                         std::uint64_t known) {
     return failure(ErrorCode::unsupported,
                    fmt::format("{} is newer than this program (it has format version {}, and this one reads up to {})",
                                what, found, known),
@@ -27,7 +27,7 @@ namespace anel {
 /// Returns an `unsupported` error for a ledger that has to be migrated.
 /// @param what  the name of the folder or stream
 /// @param steps  how to migrate it
-[[nodiscard]] inline tl::unexpected<Error> older_format(std::string_view what, std::string steps) {
+[[nodiscard]] inline std::unexpected<Error> older_format(std::string_view what, std::string steps) {
     return failure(ErrorCode::unsupported, fmt::format("{} was created by an older version of Anel", what),
                    std::move(steps));
 }

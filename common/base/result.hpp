@@ -3,8 +3,8 @@
 // instead (common/base/assert.hpp).
 #pragma once
 
+#include <expected>
 #include <string>
-#include <tl/expected.hpp>
 #include <utility>
 #include <variant>
 
@@ -65,18 +65,18 @@ struct Error {
     friend bool operator==(const Error&, const Error&) = default;
 };
 
-/// Holds either a value or an Error, like std::expected.
+/// Holds either a value or an Error.
 ///
 /// A header that other folders use names the codes that each function can return: "Fails with `disk_full`", or "Fails
 /// like make_folder()". Codes that apply to a whole class or header are named once, in its comment: "All functions can
 /// fail with ...". A function's own comment adds to those, unless it says "only". Any system call that reports ENOSPC
 /// or EDQUOT can turn `io_failed` into `disk_full`, so the comments name `disk_full` only where it is to be expected.
 template <class T>
-using Result = tl::expected<T, Error>;
+using Result = std::expected<T, Error>;
 
 /// Creates an Error that converts to any Result type.
-[[nodiscard]] inline tl::unexpected<Error> failure(ErrorCode code, std::string cause, Hint hint = {}) {
-    return tl::unexpected<Error>{Error{code, std::move(cause), std::move(hint)}};
+[[nodiscard]] inline std::unexpected<Error> failure(ErrorCode code, std::string cause, Hint hint = {}) {
+    return std::unexpected<Error>{Error{code, std::move(cause), std::move(hint)}};
 }
 
 /// Combines several lambdas into one visitor for std::visit.

@@ -6,12 +6,12 @@
 namespace anel {
 
 template <class T, class E>
-[[nodiscard]] tl::unexpected<E> forward_error(tl::expected<T, E>& failed) {
-    return tl::unexpected<E>{std::move(failed.error())};
+[[nodiscard]] std::unexpected<E> forward_error(std::expected<T, E>& failed) {
+    return std::unexpected<E>{std::move(failed.error())};
 }
 
 template <class T, class E>
-T value_of(tl::expected<T, E>& found) {
+T value_of(std::expected<T, E>& found) {
     if constexpr (!std::is_void_v<T>) return std::move(*found);
 }
 

@@ -24,7 +24,9 @@ bool is_positional(const Option& option) { return !option.name.starts_with('-');
 bool is_long(const Option& option) { return option.name.starts_with("--"); }
 bool is_flag(const Option& option) { return std::holds_alternative<bool*>(option.destination); }
 bool is_list(const Option& option) { return std::holds_alternative<std::vector<std::string>*>(option.destination); }
-tl::unexpected<Error> usage_error(std::string cause) { return failure(ErrorCode::bad_configuration, std::move(cause)); }
+std::unexpected<Error> usage_error(std::string cause) {
+    return failure(ErrorCode::bad_configuration, std::move(cause));
+}
 
 /// Consumes leading arguments that Boost would refuse: the operand -5, and the values in `--grep -i` and `--id=`.
 std::vector<po::option> take_verbatim(std::span<const Option> options, std::vector<std::string>& rest) {

@@ -71,8 +71,8 @@ enum class Request { run, help };
 /// The error for an invalid argument, for example "invalid --batch-messages 0: must be at least 1". Text is quoted.
 /// @param expected  completes the phrase "must be"
 template <class Value>
-[[nodiscard]] tl::unexpected<Error> invalid_value(std::string_view name, const Value& value,
-                                                  std::string_view expected) {
+[[nodiscard]] std::unexpected<Error> invalid_value(std::string_view name, const Value& value,
+                                                   std::string_view expected) {
     const char* quote = std::is_arithmetic_v<Value> ? "" : "'";
     return failure(ErrorCode::bad_configuration,
                    fmt::format("invalid {0} {1}{2}{1}: must be {3}", name, quote, value, expected));

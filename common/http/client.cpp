@@ -14,7 +14,7 @@
 namespace anel::web {
 namespace {
 
-tl::unexpected<Error> unreachable(std::string why) { return failure(ErrorCode::unreachable, std::move(why)); }
+std::unexpected<Error> unreachable(std::string why) { return failure(ErrorCode::unreachable, std::move(why)); }
 
 /// Performs one request. Only asynchronous operations support timeouts, so each step is started and then awaited.
 class Fetch {

@@ -18,7 +18,7 @@ constexpr std::size_t key_characters = 40;
 constexpr std::size_t name_characters_max = 40;
 constexpr std::string_view letters_and_digits = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
-tl::unexpected<Error> malformed(std::string text) { return failure(ErrorCode::malformed, std::move(text)); }
+std::unexpected<Error> malformed(std::string text) { return failure(ErrorCode::malformed, std::move(text)); }
 
 /// Returns true if the text contains only letters, digits and characters from `others`.
 bool has_only(std::string_view text, std::string_view others) {
@@ -99,7 +99,7 @@ Result<Certificate> read_certificate(const std::filesystem::path& file) {
 }
 
 Result<Certificate> parse_key_file(std::string_view text, const std::filesystem::path& file) {
-    return parse_certificate(text).map_error([&](Error error) {
+    return parse_certificate(text).transform_error([&](Error error) {
         error.cause = fmt::format("{} is not a key file: {}", file.string(), error.cause);
         return error;
     });

@@ -51,7 +51,7 @@ const RejectName& entry_of(RejectCode code) {
     return *entry;
 }
 
-tl::unexpected<Error> bad(std::string text, ErrorCode code = ErrorCode::malformed) {
+std::unexpected<Error> bad(std::string text, ErrorCode code = ErrorCode::malformed) {
     return failure(code, std::move(text));
 }
 
@@ -88,12 +88,12 @@ public:
     [[nodiscard]] bool is_keyed() const { return is_keyed_; }
 
     /// Builds an error that includes the client id, instance and sequence, if they have been decoded.
-    tl::unexpected<BadRequest> refusal(ErrorCode code, std::string text) const {
-        return tl::unexpected{BadRequest{code, std::move(text), std::string{client_id_}, instance_, sequence_}};
+    std::unexpected<BadRequest> refusal(ErrorCode code, std::string text) const {
+        return std::unexpected{BadRequest{code, std::move(text), std::string{client_id_}, instance_, sequence_}};
     }
 
 private:
-    static tl::unexpected<Error> trailing() { return bad("unexpected bytes after the request"); }
+    static std::unexpected<Error> trailing() { return bad("unexpected bytes after the request"); }
 
     Result<void> read_client_id() {
         const auto client_id = reader_.text(1, limits::client_id_bytes_max);
@@ -251,7 +251,7 @@ private:
         if (!reader_.done()) return trailing();
         return {};
     }
-    tl::unexpected<Error> too_large(std::string_view payload, std::uint32_t index) {
+    std::unexpected<Error> too_large(std::string_view payload, std::uint32_t index) {
         if (sequence_.value != 0) sequence_.value += index;  // a keyed push has no client sequences
         return bad(fmt::format("the message has {} bytes; the limit is {}", payload.size(), limits_->message_bytes),
                    ErrorCode::too_large);
@@ -379,7 +379,7 @@ Message MessageReader::next() {
     return Message{*timestamp, *payload};
 }
 
-tl::expected<ClientRequest, BadRequest> decode_request(BytesView frame, const limits::ClientLimits& limits) {
+std::expected<ClientRequest, BadRequest> decode_request(BytesView frame, const limits::ClientLimits& limits) {
     RequestReader reader{frame, &limits};
     auto read = reader.read();
     const auto bytes_max = reader.is_keyed() ? limits.keyed_batch_bytes() : limits.batch_bytes;

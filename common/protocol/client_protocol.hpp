@@ -128,8 +128,8 @@ struct BadRequest {
 
 /// Decodes a client's frame, and validates its version, kind, field types and sizes. Trailing bytes are an error. This
 /// function never throws, and never allocates memory based on an untrusted length.
-[[nodiscard]] tl::expected<ClientRequest, BadRequest> decode_request(BytesView frame,
-                                                                     const limits::ClientLimits& limits);
+[[nodiscard]] std::expected<ClientRequest, BadRequest> decode_request(BytesView frame,
+                                                                      const limits::ClientLimits& limits);
 
 /// Decodes a frame that a node has already validated. The messages inside a push are checked later, by
 /// MessageReader::try_next().

@@ -49,7 +49,7 @@ constexpr auto cursor_form = "a string of the form ledger:sequence:hash";
 std::string text_if_any(const std::optional<Cursor>& cursor) { return cursor ? to_text(*cursor) : std::string{}; }
 std::uint64_t one_if(bool is_true) { return is_true ? 1 : 0; }
 
-tl::unexpected<Error> bad_frame(std::string text) { return failure(ErrorCode::malformed, std::move(text)); }
+std::unexpected<Error> bad_frame(std::string text) { return failure(ErrorCode::malformed, std::move(text)); }
 
 Result<FeedRequest> read_find(FieldReader& reader, std::uint32_t fields) {
     Search search;

@@ -109,7 +109,7 @@ ReadResult<Bytes> encode_batch(ReadBatch batch, BatchForm form) {
     auto sink = sink_for(batch);
     const auto parsed = form == BatchForm::rows ? put_rows(sink, batch) : put_columns(sink, batch);
     if (parsed == batch.rounds.size()) return std::move(sink.bytes);
-    if (parsed == 0) return tl::unexpected{not_messages(batch.rounds.front())};
+    if (parsed == 0) return std::unexpected{not_messages(batch.rounds.front())};
     batch.rounds.resize(parsed);
     batch.next = {batch.next.ledger, batch.rounds.back().last(), batch.rounds.back().hash};
     return encode_batch(std::move(batch), form);

@@ -8,7 +8,7 @@
 namespace anel {
 namespace {
 
-tl::unexpected<Error> bad_field(const char* why) { return failure(ErrorCode::malformed, why); }
+std::unexpected<Error> bad_field(const char* why) { return failure(ErrorCode::malformed, why); }
 
 }  // namespace
 

@@ -40,7 +40,7 @@ ReadResult<void> NamedReader::commit_if_due(const Cursor& done, Instant now) {
     if (confirmed && *confirmed && (!committed_ || committed_->sequence < done.sequence || must_rewind_to(done)))
         confirmed = commit_cursor(done, {});
     if (confirmed) return {};
-    if (is_final(confirmed.error().fault)) return tl::unexpected{std::move(confirmed.error())};
+    if (is_final(confirmed.error().fault)) return std::unexpected{std::move(confirmed.error())};
     last_error_ = fmt::format("cannot commit the cursor of the reader {}: {}", name_, confirmed.error().text);
     return {};
 }

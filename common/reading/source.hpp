@@ -122,10 +122,10 @@ struct ReadError {
 };
 
 template <class T>
-using ReadResult = tl::expected<T, ReadError>;
+using ReadResult = std::expected<T, ReadError>;
 
-[[nodiscard]] inline tl::unexpected<ReadError> read_failure(ReadFault fault, std::string text, Sequence resume = {}) {
-    return tl::unexpected<ReadError>{ReadError{fault, std::move(text), resume}};
+[[nodiscard]] inline std::unexpected<ReadError> read_failure(ReadFault fault, std::string text, Sequence resume = {}) {
+    return std::unexpected<ReadError>{ReadError{fault, std::move(text), resume}};
 }
 
 /// Formats a range as "sequence 5" or "sequences 5 to 9".
@@ -137,7 +137,7 @@ using ReadResult = tl::expected<T, ReadError>;
                                                 Erased erased = Erased::skip) {
     MessageParser parser{round, erased};
     while (const auto* message = parser.next()) each(*message);
-    if (!parser.is_whole()) return tl::unexpected{not_messages(round)};
+    if (!parser.is_whole()) return std::unexpected{not_messages(round)};
     return {};
 }
 

@@ -93,7 +93,7 @@ ReadResult<std::span<const RoundText>> Tailer::next(std::chrono::milliseconds wa
     const auto now = ANEL_TRY(source_.find({}, wait));
     if (!now) return rounds_;
     auto removed = *std::exchange(removed_, std::nullopt);
-    if (now->oldest <= cursor_.sequence.next()) return tl::unexpected{std::move(removed)};
+    if (now->oldest <= cursor_.sequence.next()) return std::unexpected{std::move(removed)};
     cursor_ = {cursor_.ledger, {now->oldest.value - 1}, 0};
     return rounds_;
 }

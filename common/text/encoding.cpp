@@ -36,7 +36,7 @@ bool Utf16Decoder::append(std::string& text, std::string_view bytes) {
     return result != Converter::error;
 }
 
-tl::unexpected<Error> invalid_utf16(std::string_view name) {
+std::unexpected<Error> invalid_utf16(std::string_view name) {
     return failure(
         ErrorCode::malformed,
         fmt::format("{} begins with the byte order mark of UTF-16, but is cut off or not valid UTF-16", name));

@@ -15,7 +15,7 @@
 namespace anel {
 namespace {
 
-tl::unexpected<Error> unreadable(std::string_view name) {
+std::unexpected<Error> unreadable(std::string_view name) {
     return failure(ErrorCode::io_failed, fmt::format("cannot read {}: {}", name, std::strerror(errno)));
 }
 

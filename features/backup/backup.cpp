@@ -78,7 +78,7 @@ Result<void> fill_empty_folders(const Folders& copy) {
 }
 
 Result<BackupReport> report_on(const LedgerSnapshot& source, VerifyReport check) {
-    if (check.failure) return tl::unexpected{*check.failure};
+    if (check.failure) return std::unexpected{*check.failure};
     const bool is_of_replica = ANEL_TRY(may_be_of_replica(source.folders()));
     const auto end = ANEL_TRY(source.end());
     auto last = ANEL_TRY(source.last_entry());
@@ -221,7 +221,7 @@ Result<BackupReport> backup(const std::filesystem::path& folder, const std::file
     return create_backup(original, target, BackupKind::one_time, progress);
 }
 
-tl::unexpected<Error> damaged_copy_error(const std::filesystem::path& folder) {
+std::unexpected<Error> damaged_copy_error(const std::filesystem::path& folder) {
     return modified_externally("the output differs from the ledger, so the copy does too",
                                fmt::format("anel verify {} shows the details", folder.string()));
 }

@@ -25,7 +25,7 @@ struct BackupReport {
 };
 
 /// Returns the `modified_externally` error to report when a copy of `folder` fails verification.
-[[nodiscard]] tl::unexpected<Error> damaged_copy_error(const std::filesystem::path& folder);
+[[nodiscard]] std::unexpected<Error> damaged_copy_error(const std::filesystem::path& folder);
 
 /// Copies all decided rounds into `target`, which must be new or empty. If this is interrupted, call it again.
 /// Use restore() before starting a ring from the backup. Fails like update_backup(), but reports damaged text instead.

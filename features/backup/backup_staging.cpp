@@ -58,7 +58,7 @@ private:
         if (!file.valid()) return {};
         auto linked = folder.link(file, name);
         if (!linked && lacks_links(linked.error())) return copy_whole(file, folder, name);
-        return linked.map([](bool) {});
+        return linked.transform([](bool) {});
     }
 
     /// Extends a file to `end` with data from `read`, and syncs it.

@@ -27,7 +27,7 @@ struct Side {
     [[nodiscard]] std::string where() const { return snapshot.folders().path.string(); }
 };
 
-tl::unexpected<Error> other_history(const Side& source, const Side& old) {
+std::unexpected<Error> other_history(const Side& source, const Side& old) {
     return failure(
         ErrorCode::bad_configuration,
         fmt::format("{} holds a different history: {} does not contain its round {} (sequence {}), so one of "
@@ -205,7 +205,7 @@ Result<BackupReport> update_backup(const fs::path& folder, const fs::path& targe
     if (ANEL_TRY(folders.data.lock(LockKind::exclusive)) == Lock::busy) {  // see folder_lock.hpp
         auto busy = unusable(fmt::format("{} is in use by another backup, a node or a repair", target.string()),
                              "try again when that has finished, or specify another folder");
-        busy.value().error_number = EWOULDBLOCK;
+        busy.error().error_number = EWOULDBLOCK;
         return busy;
     }
     const auto follow = [hold](const BackupReport& report) {
@@ -218,12 +218,12 @@ Result<BackupReport> update_backup(const fs::path& folder, const fs::path& targe
         const auto claimed = [hold] {
             if (hold != nullptr) hold->keep_everything();
         };
-        return create_backup(source, target, BackupKind::incremental, progress, claimed).map(follow);
+        return create_backup(source, target, BackupKind::incremental, progress, claimed).transform(follow);
     }
     ANEL_TRY(create_missing_output(target));
     auto report = update(folder, folders, progress, verifies, hold);
     const auto settled = settle_update(target);
-    if (!report) return tl::unexpected{as_of_backup(report.error(), folder)};
+    if (!report) return std::unexpected{as_of_backup(report.error(), folder)};
     ANEL_TRY(Result<void>{settled});
     if (!report->is_unchanged) narrow_permissions(source, folders);
     return follow(*report);

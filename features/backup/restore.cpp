@@ -46,7 +46,7 @@ public:
         if (!report) {
             static_cast<void>(clear_target(folder_));
             if (report.error().code != ErrorCode::disk_full) return report;
-            return tl::unexpected{does_not_fit(backup_, sizes_, folder_, report.error())};
+            return std::unexpected{does_not_fit(backup_, sizes_, folder_, report.error())};
         }
         if (report->old_ledger) ANEL_TRY(remove_tree(folder_.data, *std::exchange(report->old_ledger, std::nullopt)));
         ANEL_TRY(remove_marker(folder_, Marker::unfinished));
@@ -73,7 +73,7 @@ private:
         sizes_ = ANEL_TRY(measure_text(backup_));
         if (options_.retention_bytes != 0) left_out_ = sizes_.last_left_out(options_.retention_bytes);
         if (left_out_ == 0 || options_.accept_loss || !has_ledger) return {};
-        return check_all_read(backup_, sizes_, left_out_).map_error([&](Error error) {
+        return check_all_read(backup_, sizes_, left_out_).transform_error([&](Error error) {
             return explained(std::move(error));
         });
     }
@@ -168,9 +168,9 @@ private:
             ANEL_TRY(take_exclusive_folder_lock(locked.data, locked));
             ANEL_TRY(migrate_format_8(locked));
         }
-        ANEL_TRY(settle_restored_backup(options_.folder).map_error(explain));
+        ANEL_TRY(settle_restored_backup(options_.folder).transform_error(explain));
         ANEL_TRY(open_inner_folders(folder_));
-        ANEL_TRY(mark_left_out().map_error(explain));
+        ANEL_TRY(mark_left_out().transform_error(explain));
         leave_data_folder();
         options_.copied();
         RepairOptions adoption;
@@ -180,9 +180,10 @@ private:
         adoption.accept_loss = options_.accept_loss;
         adoption.progress = options_.progress;
         // A replica's node adopts the folder itself, so it is only checked here.
-        auto report = ANEL_TRY((options_.as_replica ? prepare_repair(adoption) : repair(adoption)).map_error(explain));
+        auto report =
+            ANEL_TRY((options_.as_replica ? prepare_repair(adoption) : repair(adoption)).transform_error(explain));
         if (report.first_ledger)
-            return tl::unexpected{explained({ErrorCode::ledger_damaged, ".anel/ledger is missing"})};
+            return std::unexpected{explained({ErrorCode::ledger_damaged, ".anel/ledger is missing"})};
         if (options_.as_replica) ANEL_TRY(clear_contents());
         if (options_.accept_loss)  // the adoption may have given up more
             report.given_up =

@@ -93,7 +93,7 @@ ReadResult<void> erase_in_backup(const std::filesystem::path& folder, const std:
         folders = {};
         // Without an update, an audit of the backup only lacks the record.
         if (const auto updated = update_backup(folder, backup, options.progress); !updated && needs_update)
-            return tl::unexpected{ReadError{updated.error()}};
+            return std::unexpected{ReadError{updated.error()}};
         folders = ANEL_TRY(lock_backup(backup, LockKind::exclusive, options.timeout));
         ANEL_TRY(settle_update(backup));
     }

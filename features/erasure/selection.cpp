@@ -46,7 +46,7 @@ ReadResult<Selected> select_to_erase(const std::filesystem::path& folder, const 
             const auto& error = found.error();
             const Sequence oldest = ANEL_TRY(search.reader().find({})).oldest;
             const Sequence resume = error.is_accepted_loss ? error.resume : oldest;
-            if (resume <= done.next()) return tl::unexpected{error};
+            if (resume <= done.next()) return std::unexpected{error};
             done = {resume.value - 1};
         }
     }

@@ -294,7 +294,7 @@ private:
     ReadResult<ReadBatch> read_batch(const Cursor& cursor, std::size_t bytes) {
         auto batch = ANEL_TRY(reader_.read(cursor, bytes));
         if (cursor.sequence > batch.end && ahead_.is_lost(cursor, reader_.last_round(), options_.now()))
-            return tl::unexpected{reader_.ends_before(cursor)};
+            return std::unexpected{reader_.ends_before(cursor)};
         return batch;
     }
 

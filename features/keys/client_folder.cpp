@@ -81,7 +81,7 @@ ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
     for (; secret != std::filesystem::directory_iterator{}; secret.increment(problem))
         watch(*secret, IN_CLOSE_WRITE | IN_ATTRIB);
     const auto folders = open_key_folders(data_);
-    const auto key_files = folders ? client_files(*folders) : tl::unexpected{folders.error()};
+    const auto key_files = folders ? client_files(*folders) : std::unexpected{folders.error()};
     keys.needed = !key_files || !key_files->empty() || keys_are_needed(*folders).value_or(true);
     if (!key_files) {
         keys.certain = keys.complete = false;

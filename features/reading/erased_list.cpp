@@ -35,7 +35,8 @@ Result<Erasure> read_erasure(const Folders& folders, const char* name) {
 }
 
 Result<void> write_erasure(const Folders& folders, const char* name, const Erasure& erasure) {
-    if (!erasure.sequences.empty()) return replace_file(folders.anel, name, text_of(erasure)).map([](const File&) {});
+    if (!erasure.sequences.empty())
+        return replace_file(folders.anel, name, text_of(erasure)).transform([](const File&) {});
     return ANEL_TRY(folders.anel.remove(name)) ? folders.anel.sync() : Result<void>{};
 }
 

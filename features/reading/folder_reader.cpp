@@ -188,7 +188,7 @@ Result<void> FolderReader::load(const IndexEntry& first, std::size_t bytes) {
     const auto into = std::as_writable_bytes(std::span{text_}).first(size);
     const auto read = rounds_->output().read(into, first.output_offset);
     // Read errors in rotated files are reported by explain().
-    if (!read && !rounds_->output().is_rotated(first.output_offset)) return tl::unexpected{read.error()};
+    if (!read && !rounds_->output().is_rotated(first.output_offset)) return std::unexpected{read.error()};
     const std::size_t got = read.value_or(0);
     for (const auto& entry : entries_) {
         const std::size_t at = entry.output_offset - first.output_offset;
@@ -238,7 +238,7 @@ ReadResult<ReadBatch> FolderReader::explain(Sequence sequence, const std::option
                                       has_index ? "restore the missing files to read these messages"
                                                 : "messages deleted by retention can be read from a backup"));
         // An adoption keeps a gap between two files open, so that the missing files can still be put back.
-        gap.value().is_accepted_loss = retained->base_sequence <= identity().ancestors.front().left &&
+        gap.error().is_accepted_loss = retained->base_sequence <= identity().ancestors.front().left &&
                                        ANEL_TRY(output.oldest()).number < file.number;
         return gap;
     }
@@ -262,7 +262,7 @@ ReadResult<ReadBatch> FolderReader::explain(Sequence sequence, const std::option
     auto accepted =
         refuse(ReadFault::removed, resume,
                fmt::format("their loss was accepted in a restore or repair; any remaining text is in {}", name));
-    accepted.value().is_accepted_loss = true;
+    accepted.error().is_accepted_loss = true;
     return accepted;
 }
 

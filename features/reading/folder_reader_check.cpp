@@ -7,7 +7,7 @@ namespace anel {
 
 ReadResult<Cursor> FolderReader::check(const Cursor& cursor) {
     if (cursor.ledger == LedgerId{} || cursor.ledger == identity().id) return check_history(cursor);
-    return tl::unexpected{other_ledger(cursor)};
+    return std::unexpected{other_ledger(cursor)};
 }
 
 ReadResult<Cursor> FolderReader::check_history(const Cursor& cursor) {
@@ -16,7 +16,7 @@ ReadResult<Cursor> FolderReader::check_history(const Cursor& cursor) {
     const Cursor found{identity().id, cursor.sequence, entry ? entry->hash : cursor.hash};
     if (cursor.hash == 0 || (entry && entry->hash == cursor.hash)) return found;
     if (entry) {
-        return tl::unexpected{other_history(fmt::format(
+        return std::unexpected{other_history(fmt::format(
             "the message at the reader's position (sequence {}) has changed, and the ledger ends at sequence {}", at,
             end().value))};
     }
@@ -31,7 +31,7 @@ ReadResult<Cursor> FolderReader::check_history(const Cursor& cursor) {
                             cursor.sequence.next());
     }
     if (ANEL_TRY(rounds_->may_be_behind())) return found;
-    return tl::unexpected{ends_before(cursor)};
+    return std::unexpected{ends_before(cursor)};
 }
 
 ReadError FolderReader::other_ledger(const Cursor& cursor) {
@@ -53,7 +53,7 @@ ReadError FolderReader::other_ledger(const Cursor& cursor) {
     const auto left = identity().left(cursor.ledger);
     if (left && *left < cursor.sequence) return shares_up_to(*left);
     auto checked = check_history(cursor);
-    if (!left && cursor.sequence > end()) checked = tl::unexpected{ends_before(cursor)};
+    if (!left && cursor.sequence > end()) checked = std::unexpected{ends_before(cursor)};
     if (checked && left) return shares_up_to(cursor.sequence);
     // The reader's ledger may have been restored from this one, which then has the messages that the restore gave up.
     if (checked) {

@@ -12,12 +12,12 @@
 namespace anel {
 namespace {
 
-tl::unexpected<ReadError> refuse_name(const std::string& name, std::string_view why) {
+std::unexpected<ReadError> refuse_name(const std::string& name, std::string_view why) {
     return read_failure(ReadFault::name_refused, fmt::format("the reader {} {}", name, why));
 }
 
 /// Both hints keep the reader's position. A reader that is merely removed would deliver the whole log again.
-tl::unexpected<ReadError> refuse_other_key(const ReaderName& reader) {
+std::unexpected<ReadError> refuse_other_key(const ReaderName& reader) {
     if (reader.key.empty()) {
         return refuse_name(
             reader.name,
@@ -48,7 +48,7 @@ ReadResult<void> check_name_limit(const std::string& name, const std::vector<Rea
 
 /// Builds the error for a failed commit. For feed clients, or if the disk is full, the error is reported as temporary.
 /// For a local program that lacks write access, the error includes a hint.
-tl::unexpected<ReadError> cannot_commit(const std::string& name, const Error& error, const NameUser& user) {
+std::unexpected<ReadError> cannot_commit(const std::string& name, const Error& error, const NameUser& user) {
     if (error.code == ErrorCode::modified_externally) return read_failure(ReadFault::name_refused, error.message());
     if (user.is_feed_client || error.code == ErrorCode::disk_full)
         return read_failure(ReadFault::unreadable, error.message());
@@ -75,7 +75,7 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
     // Do not hand out a cursor that is past the end. The reader would silently skip new messages until the ledger
     // reached it.
     if (!request.done && found && found->committed_to > end() && !ANEL_TRY(rounds_->may_be_behind()))
-        return tl::unexpected{ends_before({.sequence = found->committed_to})};
+        return std::unexpected{ends_before({.sequence = found->committed_to})};
     if (const auto live = check_not_backup(rounds_->ledger().folders); !live)
         return read_failure(ReadFault::name_refused, live.error().message());
     bool may_make = request.may_make;

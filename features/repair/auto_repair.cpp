@@ -75,7 +75,7 @@ Result<std::optional<AutoPlan>> plan_auto_repair(const LedgerView& view, const c
     // The verifier gives up on a file whose text has all moved, so ask whether the journal can do without that file.
     const auto report =
         found.failure ? RepairReport{ANEL_TRY(verify_ledger(view, nothing, VerifyScope::checksums))} : found;
-    if (accident == nullptr || report.failure) return tl::unexpected{*found.failure};
+    if (accident == nullptr || report.failure) return std::unexpected{*found.failure};
     if (const auto* objection = ANEL_TRY(manual_repair_reason(view, report));
         objection != nullptr || otherwise != nullptr) {
         const auto hint = hint_for(view.folders, manual_repair(found, view.folders.path));

@@ -182,7 +182,7 @@ Result<void> migrate_contents(const Folders& backup) {
 
 Result<void> distrust_unverified(const Folders& backup, const Folders& copy, Sequence end) {
     const auto read = read_contents(backup);
-    if (!read && read.error().code != ErrorCode::ledger_damaged) return tl::unexpected{read.error()};
+    if (!read && read.error().code != ErrorCode::ledger_damaged) return std::unexpected{read.error()};
     if (read && (!*read || !(*read)->is_listed())) return {};
     const auto contents = read ? **read : BackupContents{};
     const auto names = mismatches(contents, ANEL_TRY(list_side_files(backup)));
@@ -210,7 +210,7 @@ std::string describe_rotated(const Manifest& manifest, std::uint64_t number) {
 Result<void> verify_contents(const LedgerView& view, const OutputReader& output, VerifyReport& report) {
     const auto add = [&](std::string text) { report.add({.kind = FindingKind::incomplete, .text = std::move(text)}); };
     const auto read = read_contents(view.folders);
-    if (!read && read.error().code != ErrorCode::ledger_damaged) return tl::unexpected{read.error()};
+    if (!read && read.error().code != ErrorCode::ledger_damaged) return std::unexpected{read.error()};
     if (!read) add(read.error().cause);
     if (!read || !*read || !(*read)->is_listed()) return {};
     const auto& contents = **read;

@@ -14,7 +14,7 @@ template <class T>
     if (read) return std::nullopt;
     const auto code = read.error().code;
     if (code == ErrorCode::ledger_damaged || code == ErrorCode::modified_externally) return read.error();
-    return tl::unexpected{read.error()};
+    return std::unexpected{read.error()};
 }
 
 }  // namespace anel

@@ -33,7 +33,7 @@ public:
         }
         found_.patches = ANEL_TRY(plan_record_repair(view, *found_.output, text_from(*found_.output)));
         if (may_prepare && needs(Preparation::repair_records, !found_.patches.empty())) return {};
-        return tl::unexpected{*report.failure};
+        return std::unexpected{*report.failure};
     }
 
 private:

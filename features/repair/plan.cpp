@@ -50,7 +50,7 @@ private:
         return report_.preparation.has_value();
     }
 
-    [[nodiscard]] tl::unexpected<Error> refuse_replica() const {
+    [[nodiscard]] std::unexpected<Error> refuse_replica() const {
         return unusable(fmt::format(
             "{} belongs to a ring on several machines, so adopting it would give new messages sequence numbers that "
             "are already in use: {}. For a standalone ring, make a copy of it with anel backup, and adopt the copy",
@@ -84,7 +84,7 @@ private:
     }
 
     Result<void> choose_salvage(const Error& damage) {
-        if (!folders_.anel.valid() || !options_.accept_loss || options_.keep_id) return tl::unexpected{damage};
+        if (!folders_.anel.valid() || !options_.accept_loss || options_.keep_id) return std::unexpected{damage};
         auto salvage = ANEL_TRY(plan_salvage(folders_, damage, options_.progress));
         report_ = RepairReport{salvage.report};
         report_.adopted = true;
@@ -143,7 +143,7 @@ Result<RepairPlan> plan_repair(const RepairOptions& options, const std::set<Prep
     RepairPlan plan{.folders = ANEL_TRY(open_folder_to_read(options.folder))};
     plan.boot = options.boot ? *options.boot : ANEL_TRY(this_boot());
     if (auto planned = Planner{options, done, plan}.run(); !planned)
-        return tl::unexpected{with_repair_hint(options.folder, std::move(planned.error()))};
+        return std::unexpected{with_repair_hint(options.folder, std::move(planned.error()))};
     return plan;
 }
 

@@ -44,7 +44,7 @@ Result<std::vector<RecordPatch>> plan_record_repair(const LedgerView& view, Outp
     const auto replace = [&](const Segment& segment, const Position& before, const Error& damage) -> Result<Record> {
         auto bytes = ANEL_TRY(find_replacement(segment, output, before, source));
         is_beyond_repair = bytes.empty();
-        if (is_beyond_repair) return tl::unexpected{damage};
+        if (is_beyond_repair) return std::unexpected{damage};
         const auto header = decode_header(bytes);
         const auto tagged = toggle_tag(header, segment.header().life);
         std::memcpy(bytes.data(), &tagged, sizeof tagged);

@@ -54,7 +54,7 @@ Result<void> prepare(const RepairPlan& plan) {
         case Preparation::finish_rotation: return finish_rotation(plan);
         case Preparation::restore_last_block: return restore_last_block(plan);
         case Preparation::repair_records:
-            return repair_records(plan.folders, plan.diagnosis.patches).map([](auto&&) {});
+            return repair_records(plan.folders, plan.diagnosis.patches).transform([](auto&&) {});
         case Preparation::create_missing_files: break;
     }
     return create_missing_files(plan);
@@ -100,7 +100,7 @@ Result<RepairReport> plan_and_apply(const RepairOptions& options, Extent extent)
         if (!report.preparation && extent == Extent::preparations) return std::move(report);
 
         auto applied = report.preparation ? prepare(plan) : cure(plan, options);
-        if (!applied) return tl::unexpected{with_repair_hint(options.folder, std::move(applied.error()))};
+        if (!applied) return std::unexpected{with_repair_hint(options.folder, std::move(applied.error()))};
         report.is_applied = true;
         if (!report.preparation) return std::move(report);
         done.insert(*report.preparation);

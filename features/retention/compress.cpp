@@ -21,7 +21,7 @@
 namespace anel {
 namespace {
 
-tl::unexpected<Error> cancelled(const char* why) { return failure(ErrorCode::cancelled, why); }
+std::unexpected<Error> cancelled(const char* why) { return failure(ErrorCode::cancelled, why); }
 
 /// After a failure, wait this many times as long as the failed attempt took, but at least `backoff_min`.
 constexpr int backoff_factor = 50;
@@ -207,7 +207,7 @@ private:
     }
 
     [[nodiscard]] std::string path_of(const std::string& name) const { return (folders_.path / name).string(); }
-    [[nodiscard]] tl::unexpected<Error> is_damaged(std::string_view how) const {
+    [[nodiscard]] std::unexpected<Error> is_damaged(std::string_view how) const {
         return modified_externally(fmt::format("{}; run anel verify {} for details", how, folders_.path.string()));
     }
 

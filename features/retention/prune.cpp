@@ -202,7 +202,7 @@ private:
         const auto& data = folders_.data;
         if (ANEL_TRY(removed_up_to(folders_.anel))) {
             const auto recorded = record_removal(folders_, number);
-            if (!recorded && recorded.error().code != ErrorCode::disk_full) return tl::unexpected{recorded.error()};
+            if (!recorded && recorded.error().code != ErrorCode::disk_full) return std::unexpected{recorded.error()};
         }
         ANEL_TRY(remove_discarded_text(folders_, number));
         std::vector<File> removed;

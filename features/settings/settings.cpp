@@ -11,7 +11,7 @@
 namespace anel {
 namespace {
 
-tl::unexpected<Error> wrong(std::string text) { return failure(ErrorCode::bad_configuration, std::move(text)); }
+std::unexpected<Error> wrong(std::string text) { return failure(ErrorCode::bad_configuration, std::move(text)); }
 
 /// Computes the derived values. share_memory() computes those that depend on `memory_bytes`.
 void compute(Settings& settings) {

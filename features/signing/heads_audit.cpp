@@ -199,7 +199,7 @@ private:
         return as_text(bytes_).substr(0, got);
     }
 
-    static tl::unexpected<ReadError> differs(std::string why) {
+    static std::unexpected<ReadError> differs(std::string why) {
         return read_failure(ReadFault::damaged, std::move(why));
     }
 

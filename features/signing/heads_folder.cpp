@@ -12,7 +12,7 @@
 namespace anel::signing {
 namespace {
 
-tl::unexpected<Error> bad_file(const std::filesystem::path& path, std::string_view why) {
+std::unexpected<Error> bad_file(const std::filesystem::path& path, std::string_view why) {
     return failure(ErrorCode::bad_configuration, fmt::format("{}: {}", path.string(), why));
 }
 

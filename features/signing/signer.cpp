@@ -31,7 +31,7 @@ WallTime plausible_time(WallTime round_us) {
     return std::chrono::microseconds{round_us} > now + std::chrono::hours{2} ? now.count() : round_us;
 }
 
-tl::unexpected<Error> refuse_heads(const std::filesystem::path& folder, std::string_view why) {
+std::unexpected<Error> refuse_heads(const std::filesystem::path& folder, std::string_view why) {
     return failure(ErrorCode::bad_configuration, fmt::format("--heads {}: {}", folder.string(), why));
 }
 
@@ -91,7 +91,7 @@ Result<void> Signer::load() {
         if (!newest_)
             return refuse(fmt::format("the folder contains {}, but {} is missing", path.string(), signer_state_name));
         auto last = last_by_name(path);
-        if (!last) last = read_head(path, &key_.public_key()).map(&Head::last).value_or(Sequence{});
+        if (!last) last = read_head(path, &key_.public_key()).transform(&Head::last).value_or(Sequence{});
         if (*last > newest_->last()) {
             return refuse(fmt::format("{} is older than {}", signer_state_name, path.string()));
         }

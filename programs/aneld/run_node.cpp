@@ -106,7 +106,7 @@ TransportOptions transport_options(const Settings& settings, Incarnation incarna
 /// Caps the number of connections to fit the open file limit.
 Result<void> fit_connections(Settings& settings) {
     auto most = connections_that_fit();
-    if (!most) return tl::unexpected{most.error()};
+    if (!most) return std::unexpected{most.error()};
     if (settings.feed_port != 0) *most = *most / (readers_part + 1) * readers_part;
     if (settings.connections > *most) {
         log_warning(
@@ -128,7 +128,7 @@ LedgerOptions ledger_options_of(const Settings& settings, Synchronized<Histogram
     };
     options.warn = [](const std::string& text) { log_warning("{}", text); };
     options.durable = [&](const Result<Round>& durable) {
-        answers.put(durable.map([](Round round) -> Input { return BecameDurable{round}; }));
+        answers.put(durable.transform([](Round round) -> Input { return BecameDurable{round}; }));
     };
     return options;
 }

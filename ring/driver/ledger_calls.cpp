@@ -71,7 +71,7 @@ ActionOutcome LedgerCalls::grant(const AskGrant& action) {
     }
     const auto& why = granted.error();
     const bool disk_full = why.code == ErrorCode::disk_full;
-    if (!disk_full && why.code != ErrorCode::newer_epoch && !ends_epoch(why)) return tl::unexpected{why};
+    if (!disk_full && why.code != ErrorCode::newer_epoch && !ends_epoch(why)) return std::unexpected{why};
     // A hint indicates that the operator needs to act.
     if (disk_full || !why.hint.text.empty()) log_refusal("cannot start a new epoch", why);
     return GrantRefused{ANEL_TRY(ledger_.read_until(action.applied, {})).tip.epoch, disk_full};
@@ -93,7 +93,7 @@ ActionOutcome LedgerCalls::decide(DecideRound& action) {
 
 ActionOutcome LedgerCalls::refuse_round(std::string_view what, const Error& error) {
     if (ends_epoch(error)) return RoundRefused{DecideRefusal::epoch_must_end};
-    if (error.code != ErrorCode::disk_full) return tl::unexpected{error};
+    if (error.code != ErrorCode::disk_full) return std::unexpected{error};
     log_refusal(what, error);
     return RoundRefused{DecideRefusal::disk_full};
 }

@@ -28,7 +28,7 @@ void LedgerQueue::run(LedgerAction action) {
     auto outcome = calls_.perform(std::move(action));
     if (!outcome) {
         worker_.stop();  // the queue never becomes idle again, so no call runs on the main loop either
-        return deliver_(tl::unexpected{std::move(outcome.error())});
+        return deliver_(std::unexpected{std::move(outcome.error())});
     }
     --unfinished_;  // before delivering the result, so that the next call can run immediately
     if (*outcome) deliver_(std::move(**outcome));

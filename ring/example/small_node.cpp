@@ -79,7 +79,7 @@ Result<void> run(const std::string& folder, std::uint16_t port) {
     options.folder = folder;
     options.format = ANEL_TRY(format_of_new_ledger());
     options.durable = [&](Result<Round> synced) {
-        answers.put(synced.map([](Round round) -> Input { return BecameDurable{round}; }));
+        answers.put(synced.transform([](Round round) -> Input { return BecameDurable{round}; }));
     };
     const auto ledger = ANEL_TRY(FileLedger::open(options));
     const auto history = ANEL_TRY(ledger->read(Round{}));

@@ -70,7 +70,7 @@ Result<void> FileLedger::check_path() const {
         "current folder");
 }
 
-tl::unexpected<Error> FileLedger::was_put_back(std::string_view known) const {
+std::unexpected<Error> FileLedger::was_put_back(std::string_view known) const {
     return modified_externally(
         fmt::format("{} was rolled back to an earlier state while this node was running; the node had already seen {}, "
                     "so acked messages may be lost",

@@ -142,7 +142,7 @@ Result<void> check_is_no_replica(const Folders& folders) {
         "copy");
 }
 
-tl::unexpected<Error> output_is_missing(const Folders& folders) {
+std::unexpected<Error> output_is_missing(const Folders& folders) {
     auto hint = adopt_other_output(folders);
     hint.text +=
         fmt::format("; to start over, delete the hidden .anel folder too: anel reset {}", folders.path.string());

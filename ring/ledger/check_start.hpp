@@ -42,7 +42,7 @@ namespace anel {
 /// those in the replicated log.
 [[nodiscard]] Result<void> check_is_no_replica(const Folders& folders);
 
-[[nodiscard]] tl::unexpected<Error> output_is_missing(const Folders& folders);
+[[nodiscard]] std::unexpected<Error> output_is_missing(const Folders& folders);
 
 /// Checks that no rotated files remain from an earlier ledger, because the new ledger will need their names.
 /// Fails with `folder_unusable` if there is one.

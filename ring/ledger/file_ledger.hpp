@@ -173,10 +173,10 @@ private:
 
     // check_contains.cpp
     [[nodiscard]] Result<bool> contains(const Tip& known);
-    [[nodiscard]] tl::unexpected<Error> was_put_back(std::string_view known) const;
+    [[nodiscard]] std::unexpected<Error> was_put_back(std::string_view known) const;
 
     // read.cpp
-    [[nodiscard]] tl::unexpected<Error> lost_after(Round round) const;
+    [[nodiscard]] std::unexpected<Error> lost_after(Round round) const;
     /// Returns the segment that contains the round after `applied`, or nullopt if that segment has been trimmed.
     [[nodiscard]] Result<std::optional<SegmentNumber>> segment_after(Round applied);
     /// Returns false if the journal was trimmed during the read.

@@ -15,7 +15,7 @@ namespace anel {
 
 Result<void> FileLedger::check_output_end(const Segment& segment, std::uint64_t end, Round round) {
     const auto size = output_.checked_size(end);
-    ANEL_TRY(view().unless_superseded(segment, size.map([](std::uint64_t) {})));
+    ANEL_TRY(view().unless_superseded(segment, size.transform([](std::uint64_t) {})));
     if (*size <= end) return {};
     ANEL_TRY(view().unless_superseded(segment, recovery_.check_not_shifted(segment.number(), {round.value - 1})));
     if (is_replica_) return cut_foreign_text({end, *size});

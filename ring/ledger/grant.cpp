@@ -69,11 +69,14 @@ Result<SegmentNumber> FileLedger::rotate(SegmentNumber current, Round last, std:
         prepared.output = ANEL_TRY(with_space_of_spares(folders_, [&] { return output_.prepare_next(); }));
         prepared.output->begun_us = *new_output;
     }
-    ANEL_TRY(sync_->wait_durable(current, last).or_else([&](const Error&) { forget(prepared.output); }));
+    ANEL_TRY(sync_->wait_durable(current, last).transform_error([&](Error error) {
+        forget(prepared.output);
+        return error;
+    }));
     const auto sealed = newest()->try_seal(last.value - newest()->base_round().value);
     if (!sealed || !*sealed) {
         forget(prepared.output);
-        if (!sealed) return tl::unexpected{sealed.error()};
+        if (!sealed) return std::unexpected{sealed.error()};
         return epoch_must_end("segment {} was sealed, or has more rounds", current.value);
     }
     fail_points::pass("rotate.sealed");
@@ -190,7 +193,7 @@ Result<SegmentNumber> FileLedger::link_next(PreparedSegment prepared, SegmentHea
         fresh.agreed_slots = prepared.agreed_slots;
         return link_next(std::move(fresh), header);
     }
-    if (!linked) return tl::unexpected{linked.error()};
+    if (!linked) return std::unexpected{linked.error()};
     if (!*linked) return epoch_must_end("another node created segment {} first", name);
     fail_points::pass("grant.linked");
     ANEL_TRY(folders_.journal.sync());

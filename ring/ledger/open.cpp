@@ -37,7 +37,7 @@ Result<void> inspect_output(const Folders& folders, bool adopt, LedgerIdentity& 
 /// folder may exist already, and a default ACL overrides the umask.
 Result<void> close_inner_folder(const Folders& folders) {
     const auto is_open = [&] {
-        return folders.anel.status().map([](auto status) { return (status.mode & S_IRWXO) != 0; });
+        return folders.anel.status().transform([](auto status) { return (status.mode & S_IRWXO) != 0; });
     };
     if (!ANEL_TRY(is_open()) || may_others_read(folders.path)) return {};
     folders.anel.restrict_to(S_IRWXG);
@@ -76,8 +76,8 @@ Result<void> restore_and_check(const Folders& folders, const LedgerFile& file, s
 /// Adds an explanation to the error if the disk is full or access to the folder was denied.
 Error as_of_folder(const Folders& folders, Error error) {
     const int number = error.error_number;
-    if (number == EACCES || number == EDQUOT) return explain(folders, std::move(error), number).value();
-    return error.code == ErrorCode::disk_full ? explain(folders, std::move(error), ENOSPC).value() : error;
+    if (number == EACCES || number == EDQUOT) return explain(folders, std::move(error), number).error();
+    return error.code == ErrorCode::disk_full ? explain(folders, std::move(error), ENOSPC).error() : error;
 }
 
 }  // namespace
@@ -111,7 +111,7 @@ Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& option
     // Check this first, so that we never create a ledger in a partly restored or migrated folder.
     ANEL_TRY(check_not_closed(folders));
     const auto explained = [&](Error error) { return as_of_folder(folders, std::move(error)); };
-    auto file = ANEL_TRY(open_or_make_ledger(folders, options).map_error(explained));
+    auto file = ANEL_TRY(open_or_make_ledger(folders, options).transform_error(explained));
     ANEL_TRY(share_folder_lock(file.handle(), folders));
     ANEL_TRY(check_inner_folders(folders));
     if (!options.replica_of) ANEL_TRY(check_is_no_replica(folders));
@@ -119,8 +119,8 @@ Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& option
     // The node that created these directory entries may have died before syncing them.
     ANEL_TRY(folders.data.sync());
     ANEL_TRY(folders.anel.sync());
-    const auto mark = ANEL_TRY(newest_mark(folders, file.identity().id).map_error(explained));
-    auto output = ANEL_TRY(OutputWriter::open(folders).map_error(explained));
+    const auto mark = ANEL_TRY(newest_mark(folders, file.identity().id).transform_error(explained));
+    auto output = ANEL_TRY(OutputWriter::open(folders).transform_error(explained));
     if (!output) return output_is_missing(folders);
     ANEL_TRY(restore_and_check(folders, file, mark, *output));
     const auto boot = options.boot ? *options.boot : ANEL_TRY(this_boot());
@@ -134,7 +134,7 @@ Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& option
 Result<void> FileLedger::start(const LedgerOptions& options) {
     is_replica_ = options.replica_of.has_value();
     warn_ = options.warn;
-    auto callback = options.durable ? options.durable : [](const tl::expected<Round, Error>&) {};
+    auto callback = options.durable ? options.durable : [](const std::expected<Round, Error>&) {};
     sync_ = std::make_unique<SyncThread>(file_, std::move(callback), options.sync_took);
     auto own = ANEL_TRY(OutputWriter::reopen(folders_, output_.manifest()));
     ANEL_TRY(go_to_newest());

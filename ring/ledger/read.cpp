@@ -10,7 +10,7 @@
 
 namespace anel {
 
-tl::unexpected<Error> FileLedger::lost_after(Round round) const {
+std::unexpected<Error> FileLedger::lost_after(Round round) const {
     // If a segment is missing, this call fails with a more specific error than the one below.
     ANEL_TRY(find_untrimmed_journal(view()));
     return ledger_damaged(

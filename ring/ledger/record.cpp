@@ -176,20 +176,20 @@ std::optional<std::string> fault_of(const RecordHeader& header, const Position& 
     return std::nullopt;
 }
 
-tl::expected<Record, std::string> decode_record(const RecordHeader& header, BytesView bytes) {
+std::expected<Record, std::string> decode_record(const RecordHeader& header, BytesView bytes) {
     if (bytes.size() < record_header_bytes + header.changes_bytes + header.text_bytes) {
-        return tl::unexpected<std::string>{"the record is truncated"};
+        return std::unexpected<std::string>{"the record is truncated"};
     }
     const auto changes = bytes.subspan(record_header_bytes, header.changes_bytes);
     const auto text = bytes.subspan(record_header_bytes + header.changes_bytes, header.text_bytes);
     if (crc32c(changes) != header.changes_crc || crc32c(text) != header.text_crc) {
-        return tl::unexpected<std::string>{"the checksum of its content is wrong"};
+        return std::unexpected<std::string>{"the checksum of its content is wrong"};
     }
     if (body_hash(changes, as_text(text)) != header.body_hash) {
-        return tl::unexpected<std::string>{"the hash of its content is wrong"};
+        return std::unexpected<std::string>{"the hash of its content is wrong"};
     }
     auto decoded = decode_changes(changes);
-    if (!decoded) return tl::unexpected<std::string>{"its client session data is corrupt"};
+    if (!decoded) return std::unexpected<std::string>{"its client session data is corrupt"};
     set_hash(*decoded, hash_of(header));
     decoded->header = header;
     decoded->text = as_text(text);

@@ -73,7 +73,7 @@ Result<File> lock_entry(File file, const Folder& folder, const std::string& name
     return fresh.release();
 }
 
-tl::unexpected<Error> cannot_use(const std::string& path, int error) {
+std::unexpected<Error> cannot_use(const std::string& path, int error) {
     return failure(error == ENOSPC || error == EDQUOT ? ErrorCode::disk_full : ErrorCode::folder_unusable,
                    fmt::format("{}: {}; a node needs read and write access", path, std::strerror(error)));
 }

@@ -175,7 +175,7 @@ std::uint16_t listen_at(Socket& socket, const Endpoint& at) {
     return port;
 }
 
-tl::unexpected<Error> cannot_listen(std::string_view where, const zmq::error_t& error) {
+std::unexpected<Error> cannot_listen(std::string_view where, const zmq::error_t& error) {
     return failure(error.num() == EADDRINUSE ? ErrorCode::address_in_use : ErrorCode::bad_configuration,
                    fmt::format("cannot listen on {}: {}", where, error.what()),
                    error.num() == EADDRINUSE ? "" : "check ANEL_BIND and the port");

@@ -116,7 +116,7 @@ struct NodeKeys {
 std::uint16_t listen_at(Socket& socket, const Endpoint& at);
 
 /// The error for an address that cannot be bound: `address_in_use`, or `bad_configuration` for other reasons.
-[[nodiscard]] tl::unexpected<Error> cannot_listen(std::string_view where, const zmq::error_t& error);
+[[nodiscard]] std::unexpected<Error> cannot_listen(std::string_view where, const zmq::error_t& error);
 
 /// Closes a TCP connection to one of this node's ports. libzmq owns the descriptor, and may have just closed and reused
 /// it. To avoid closing an unrelated connection, this does nothing unless the descriptor still belongs to `port`.

@@ -59,7 +59,7 @@ Result<void> Host::open_folder() {
     options.settings = given_settings();
     kernel_.slow_sync_listener() = [this](Duration took) { take_answer(Input{SyncEnded{took}}); };
     options.durable = [this](const Result<Round>& durable) {
-        take_answer(durable.map([](Round round) -> Input { return BecameDurable{round}; }));
+        take_answer(durable.transform([](Round round) -> Input { return BecameDurable{round}; }));
     };
     auto opened = ANEL_TRY(FileLedger::open(options));
     ledger_->check_path = [files = opened.get()] { return files->check_path(); };
@@ -86,7 +86,7 @@ Result<void> Host::open_log() {
     if (!start_of_log) start_of_log = new_log;
     while (!start_of_log) kernel_.sleep(50ms);
     ledger_->check_path = [files = copy.get()] { return files->check_path(); };
-    const auto failed = [this](const Result<Round>& durable) { take_answer(tl::unexpected{durable.error()}); };
+    const auto failed = [this](const Result<Round>& durable) { take_answer(std::unexpected{durable.error()}); };
     ledger_->ledger = ANEL_TRY(LogLedger::open(cluster_.servers.connect(), std::move(copy), *start_of_log,
                                                {.rotation = given_settings().rotation, .durable = failed}));
     return {};

@@ -87,13 +87,14 @@ public:
     /// Pushes one message and passes its outcome to `callback`, which runs once on the client's thread. The callback
     /// may push more messages, but those pushes do not block when the window is full.
     /// @return the message's ordinal, or Refused, in which case the callback is not called.
-    [[nodiscard]] tl::expected<Ordinal, Refused> push(std::string_view payload, Timestamp timestamp, Callback callback);
+    [[nodiscard]] std::expected<Ordinal, Refused> push(std::string_view payload, Timestamp timestamp,
+                                                       Callback callback);
     /// Like push(), but without a callback. Only Options::on_settled reports the outcome.
-    [[nodiscard]] tl::expected<Ordinal, Refused> post(std::string_view payload, Timestamp timestamp);
+    [[nodiscard]] std::expected<Ordinal, Refused> post(std::string_view payload, Timestamp timestamp);
     /// Posts several messages at once. This is the most efficient way to send, because the window is checked only once.
     /// It stops at the first message that is too large; post that message on its own to get the error. For an empty
     /// span, count() is 0.
-    [[nodiscard]] tl::expected<Taken, Refused> post(std::span<const std::string_view> payloads, Timestamp timestamp);
+    [[nodiscard]] std::expected<Taken, Refused> post(std::span<const std::string_view> payloads, Timestamp timestamp);
 
     /// These overloads use the current time as the timestamp.
     [[nodiscard]] Outcome send(std::string_view payload, std::chrono::milliseconds timeout) {
@@ -104,13 +105,13 @@ public:
         return send(payload, timestamp_now(), timeout, idempotency_key);
     }
     [[nodiscard]] std::future<Outcome> push(std::string_view payload) { return push(payload, timestamp_now()); }
-    [[nodiscard]] tl::expected<Ordinal, Refused> push(std::string_view payload, Callback callback) {
+    [[nodiscard]] std::expected<Ordinal, Refused> push(std::string_view payload, Callback callback) {
         return push(payload, timestamp_now(), std::move(callback));
     }
-    [[nodiscard]] tl::expected<Ordinal, Refused> post(std::string_view payload) {
+    [[nodiscard]] std::expected<Ordinal, Refused> post(std::string_view payload) {
         return post(payload, timestamp_now());
     }
-    [[nodiscard]] tl::expected<Taken, Refused> post(std::span<const std::string_view> payloads) {
+    [[nodiscard]] std::expected<Taken, Refused> post(std::span<const std::string_view> payloads) {
         return post(payloads, timestamp_now());
     }
 

@@ -1,9 +1,14 @@
 // The errors of the client library. Each has a machine-readable code and a human-readable message.
 #pragma once
 
+#if __cplusplus < 202302L
+#error "Anel's headers need C++23: compile with -std=c++23, or link the CMake target anel::client"
+#include <anel/needs-c++23>  // does not exist, which spares you the errors that would follow
+#endif
+
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace anel::client {
 
@@ -63,7 +68,7 @@ struct ClientError {
 
 /// Holds either a value or an error, like std::expected.
 template <class T>
-using Expected = tl::expected<T, ClientError>;
+using Expected = std::expected<T, ClientError>;
 
 /// Formats the error as "code: text". The generic codes `closed`, `unreachable` and `timeout` are omitted.
 [[nodiscard]] std::string to_text(const ClientError& error);

@@ -21,7 +21,7 @@ struct ProducerOptions {
     std::string state{};
     /// A function that saves the given state in place of the previous one. It must not return until the state is
     /// durable. On failure, return an error message. resume() calls this function up to twice, on the caller's thread.
-    std::function<tl::expected<void, std::string>(const std::string& state)> save_state{};
+    std::function<std::expected<void, std::string>(const std::string& state)> save_state{};
     /// The highest message number that earlier runs could have posted, if known. If the ring has more messages than
     /// this, resume() fails with `state_stale` and does not take over the session, so a producer with newer data can
     /// keep running. The failure is recorded in the saved state, so later runs also fail until you save a state from
@@ -80,17 +80,17 @@ public:
     /// @param timestamp  the sort key within a round; by convention, microseconds since 1970
     /// @return the message's ordinal, as Options::on_settled reports it. Fails with `out_of_order`, `too_large`,
     /// `would_block`, `closed` before resume(), or the error of ended(). After a failure, use the same number again.
-    [[nodiscard]] tl::expected<Ordinal, Refused> post(std::uint64_t number, std::string_view payload,
-                                                      Timestamp timestamp);
+    [[nodiscard]] std::expected<Ordinal, Refused> post(std::uint64_t number, std::string_view payload,
+                                                       Timestamp timestamp);
     /// Queues several messages, numbered from `first`, and stops at the first one that is too large.
     /// @return the messages that were queued, or the error of the first one.
-    [[nodiscard]] tl::expected<Taken, Refused> post(std::uint64_t first, std::span<const std::string_view> payloads,
-                                                    Timestamp timestamp);
+    [[nodiscard]] std::expected<Taken, Refused> post(std::uint64_t first, std::span<const std::string_view> payloads,
+                                                     Timestamp timestamp);
     /// These overloads use the current time as the timestamp.
-    [[nodiscard]] tl::expected<Ordinal, Refused> post(std::uint64_t number, std::string_view payload) {
+    [[nodiscard]] std::expected<Ordinal, Refused> post(std::uint64_t number, std::string_view payload) {
         return post(number, payload, timestamp_now());
     }
-    [[nodiscard]] tl::expected<Taken, Refused> post(std::uint64_t first, std::span<const std::string_view> payloads) {
+    [[nodiscard]] std::expected<Taken, Refused> post(std::uint64_t first, std::span<const std::string_view> payloads) {
         return post(first, payloads, timestamp_now());
     }
     /// Waits until there is room in the window or the producer has stopped. Returns false on timeout.

@@ -31,7 +31,7 @@ bool fits(const FeedAnswer& answer, const FeedRequest& request) {
 
 ReadResult<FeedAnswer> decode(BytesView frame, const FeedRequest& request) {
     auto answer = ANEL_TRY(decode_feed_answer(frame));
-    if (auto* error = std::get_if<ReadError>(&answer)) return tl::unexpected{std::move(*error)};
+    if (auto* error = std::get_if<ReadError>(&answer)) return std::unexpected{std::move(*error)};
     if (!fits(answer, request)) return read_failure(ReadFault::unreadable, "the response does not match the request");
     return answer;
 }

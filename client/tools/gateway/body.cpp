@@ -50,7 +50,7 @@ void append_compact_line(std::string& lines, std::string_view value) {
     lines.append(value, begin) += '\n';
 }
 
-tl::unexpected<Error> invalid_json(const JsonScanner& json) {
+std::unexpected<Error> invalid_json(const JsonScanner& json) {
     return failure(ErrorCode::malformed,
                    fmt::format("the body is not valid JSON, or is nested more than {} levels deep: error after {}",
                                element_rules.depth_max, plural(json.offset(), "byte")));

@@ -127,17 +127,17 @@ bool Gateway::accepts_upload() const {
 }
 
 /// Returns the name of the request's token, or an error response.
-tl::expected<std::string, HttpResponse> Gateway::sender_of(const HttpRequest& request) {
+std::expected<std::string, HttpResponse> Gateway::sender_of(const HttpRequest& request) {
     if (!tokens_) return anonymous_sender;
     const auto token = token_of(request);
     const auto name = tokens_->name_of(token);
     // An unreadable token file is a server problem. Avoid 401, which makes some senders drop their events.
-    if (!name) return tl::unexpected{retry_later("the gateway cannot read its tokens")};
+    if (!name) return std::unexpected{retry_later("the gateway cannot read its tokens")};
     if (*name) return **name;
     const auto* why = token.empty() ? "a token is required; send Authorization: Bearer TOKEN, or use it as the password"
                                     : "unknown token";
     // Offer Basic authentication too. Given a URL with a password, some clients send it only after this challenge.
-    return tl::unexpected{
+    return std::unexpected{
         plain_answer(401, why, {{"WWW-Authenticate", R"(Basic realm="anel")"}, {"WWW-Authenticate", "Bearer"}})};
 }
 

@@ -32,7 +32,7 @@ private:
     [[nodiscard]] HttpRoute route(const HttpRequest& request);
     [[nodiscard]] HttpResponse page(const HttpRequest& request);
     [[nodiscard]] bool accepts_upload() const;
-    [[nodiscard]] tl::expected<std::string, HttpResponse> sender_of(const HttpRequest& request);
+    [[nodiscard]] std::expected<std::string, HttpResponse> sender_of(const HttpRequest& request);
     [[nodiscard]] HttpResponse metrics();
     void count_answer(const std::string& address, const std::string& sender, const HttpResponse& answer);
     void count_stored(const PostedRequest& request, std::uint64_t messages);

@@ -108,9 +108,9 @@ std::string token_of(const HttpRequest& request) {
     return colon == decoded.npos ? "" : decoded.substr(colon + 1);
 }
 
-tl::expected<BodyFormat, HttpResponse> body_format_of(const HttpRequest& request) {
+std::expected<BodyFormat, HttpResponse> body_format_of(const HttpRequest& request) {
     const auto refusal = [](int status, std::string_view why, HttpHeaders headers = {}) {
-        return tl::unexpected{plain_answer(status, why, std::move(headers))};
+        return std::unexpected{plain_answer(status, why, std::move(headers))};
     };
     const auto path = percent_decoded(request.path.substr(0, request.path.find(';')));
     if (!path) return refusal(400, "the path has an invalid escape; write a percent sign as %25");

@@ -21,7 +21,7 @@ Result<Tokens> Tokens::load(const std::string& file, std::size_t name_bytes_max)
 
 Result<std::optional<std::string>> Tokens::name_of(std::string_view token) {
     for (const auto& error : reload()) log_warning("{}", error);
-    if (!file_.text()) return tl::unexpected{file_.text().error()};
+    if (!file_.text()) return std::unexpected{file_.text().error()};
     for (const auto& entry : entries_) {
         if (same_token(entry.token, token)) return entry.name;
     }

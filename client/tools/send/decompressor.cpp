@@ -23,7 +23,7 @@ public:
     }
     ~Gzip() override { inflateEnd(&stream_); }
 
-    tl::expected<bool, std::string> step(std::span<char>& input, std::span<char>& text) override {
+    std::expected<bool, std::string> step(std::span<char>& input, std::span<char>& text) override {
         stream_.next_in = reinterpret_cast<Bytef*>(input.data());
         stream_.avail_in = static_cast<uInt>(input.size());
         stream_.next_out = reinterpret_cast<Bytef*>(text.data());
@@ -32,7 +32,7 @@ public:
         input = input.last(stream_.avail_in);
         text = text.last(stream_.avail_out);
         if (status == Z_OK || status == Z_BUF_ERROR) return false;
-        if (status != Z_STREAM_END) return tl::unexpected{stream_.msg != nullptr ? stream_.msg : zError(status)};
+        if (status != Z_STREAM_END) return std::unexpected{stream_.msg != nullptr ? stream_.msg : zError(status)};
         inflateReset(&stream_);  // a file may contain several concatenated gzip streams
         return true;
     }
@@ -46,11 +46,11 @@ public:
     Zstd() { ANEL_ASSERT(context_ != nullptr); }
     ~Zstd() override { ZSTD_freeDCtx(context_); }
 
-    tl::expected<bool, std::string> step(std::span<char>& input, std::span<char>& text) override {
+    std::expected<bool, std::string> step(std::span<char>& input, std::span<char>& text) override {
         ZSTD_inBuffer from{input.data(), input.size(), 0};
         ZSTD_outBuffer to{text.data(), text.size(), 0};
         const auto status = ZSTD_decompressStream(context_, &to, &from);
-        if (ZSTD_isError(status) != 0) return tl::unexpected{ZSTD_getErrorName(status)};
+        if (ZSTD_isError(status) != 0) return std::unexpected{ZSTD_getErrorName(status)};
         input = input.subspan(from.pos);
         text = text.subspan(to.pos);
         return status == 0;
@@ -67,7 +67,7 @@ std::unique_ptr<Decompressor> Decompressor::make(Compression compression) {
     return std::make_unique<Zstd>();
 }
 
-tl::expected<void, std::string> Decompressor::run(std::span<char>& input, std::span<char>& text) {
+std::expected<void, std::string> Decompressor::run(std::span<char>& input, std::span<char>& text) {
     while (!text.empty()) {
         if (is_complete_) input = {std::ranges::find_if(input, std::identity{}), input.end()};
         if (input.empty() && !has_more_text_) break;  // zstd fails after repeated calls without input

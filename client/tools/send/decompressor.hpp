@@ -21,7 +21,7 @@ public:
 
     /// Decompresses until `input` is used up or `text` is full, and advances both spans. Returns the library's message
     /// if the data is corrupt.
-    [[nodiscard]] tl::expected<void, std::string> run(std::span<char>& input, std::span<char>& text);
+    [[nodiscard]] std::expected<void, std::string> run(std::span<char>& input, std::span<char>& text);
     /// Returns whether the data so far forms a complete archive.
     [[nodiscard]] bool is_complete() const { return is_complete_; }
 
@@ -29,7 +29,7 @@ protected:
     Decompressor() = default;
 
     /// Calls the library once. Returns whether a gzip member or a zstd frame has ended.
-    [[nodiscard]] virtual tl::expected<bool, std::string> step(std::span<char>& input, std::span<char>& text) = 0;
+    [[nodiscard]] virtual std::expected<bool, std::string> step(std::span<char>& input, std::span<char>& text) = 0;
 
 private:
     bool has_more_text_ = false;  ///< the library may still have buffered output

@@ -48,8 +48,8 @@ public:
 
 /// Builds the error for a sender that cannot determine where to resume.
 /// @param ways  describes the `--restart-at` values that may help
-[[nodiscard]] inline tl::unexpected<Error> refuse_to_guess(const std::string& why, const std::string& best,
-                                                           const std::string& ways) {
+[[nodiscard]] inline std::unexpected<Error> refuse_to_guess(const std::string& why, const std::string& best,
+                                                            const std::string& ways) {
     return failure(
         ErrorCode::bad_configuration, why,
         Hint::on_own_line(best + (best.empty() ? "Run" : ". Or run") +

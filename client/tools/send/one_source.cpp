@@ -48,7 +48,7 @@ public:
     }
 
 private:
-    [[nodiscard]] tl::unexpected<Error> differs(std::uint64_t lines) const {
+    [[nodiscard]] std::unexpected<Error> differs(std::uint64_t lines) const {
         return refuse_to_guess(fmt::format("{} does not begin with the data that was read before ({} stored). The "
                                            "input has changed since the last run",
                                            reader_.name(), plural(lines, "line")),

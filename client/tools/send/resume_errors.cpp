@@ -32,7 +32,7 @@ std::optional<std::uint64_t> count_in_ring(const SendState& state, const SendOpt
     const auto before = client::parse_producer_state(state.producer);
     const auto wanted = client_options(options);
     if (!before || !wanted) return std::nullopt;
-    const auto forget = [](const std::string&) { return tl::expected<void, std::string>{}; };
+    const auto forget = [](const std::string&) { return std::expected<void, std::string>{}; };
     auto asking = client::Producer::open(*wanted, {client::Producer::state_at(0), forget});
     const std::chrono::duration<double> timeout{std::clamp(options.timeout_s, 5.0, 3600.0)};
     if (!asking || !asking->resume(std::chrono::ceil<std::chrono::milliseconds>(timeout))) return std::nullopt;
@@ -65,11 +65,11 @@ std::string resend_hint(const SendState& state, const SendOptions& options) {
 
 }  // namespace
 
-tl::unexpected<Error> explain(const client::ClientError& error, const SendState& state, const StateFile& file,
-                              const SendOptions& options) {
+std::unexpected<Error> explain(const client::ClientError& error, const SendState& state, const StateFile& file,
+                               const SendOptions& options) {
     if (error.code == Code::other_history) {
         auto refusal = refuse_to_guess("lost: " + error.text, "", resend_hint(state, options) + restart_choices(state));
-        refusal.value().code = ErrorCode::modified_externally;
+        refusal.error().code = ErrorCode::modified_externally;
         return refusal;
     }
     if (error.code == Code::session_retired) {

@@ -9,7 +9,7 @@ namespace anel::command {
 
 /// Explains the error and how to recover. Returns `bad_configuration` if the sender cannot determine which lines are
 /// stored, and `modified_externally` if acknowledged lines were lost.
-[[nodiscard]] tl::unexpected<Error> explain(const client::ClientError& error, const SendState& state,
-                                            const StateFile& file, const SendOptions& options);
+[[nodiscard]] std::unexpected<Error> explain(const client::ClientError& error, const SendState& state,
+                                             const StateFile& file, const SendOptions& options);
 
 }  // namespace anel::command

@@ -124,7 +124,7 @@ private:
     Result<void> start() {
         const auto save = [this](const std::string& producer_state) {
             state_.producer = producer_state;
-            return file_.save(state_).map_error(&Error::message);
+            return file_.save(state_).transform_error(&Error::message);
         };
         auto wanted = ANEL_TRY(client_options(options_));
         auto opened = client::Producer::open(std::move(wanted), {state_.producer, save, state_.saved_count()});
@@ -300,7 +300,7 @@ Result<int> send_rest(const SendOptions& options) {
         return failure(ErrorCode::bad_configuration, fmt::format("state file {} belongs to client id '{}', not '{}'",
                                                                  file.name(), saved->client_id, id));
     }
-    if (!options.restart_at.empty()) return restart_at(options, file, saved).map([] { return exit_success; });
+    if (!options.restart_at.empty()) return restart_at(options, file, saved).transform([] { return exit_success; });
     auto state = ANEL_TRY(initial_state(options, file.name(), std::move(saved)));
     catch_signals();
     const auto source = ANEL_TRY(options.resume ? open_one_source(options, state)

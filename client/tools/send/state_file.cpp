@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::uint64_t foreign_state_bytes = 1024 * 1024 * 1024;  ///< anything larger cannot be a state file
 
-tl::unexpected<Error> refuse_state(const std::filesystem::path& path, std::string_view why) {
+std::unexpected<Error> refuse_state(const std::filesystem::path& path, std::string_view why) {
     return failure(ErrorCode::bad_configuration, fmt::format("state file {}: {}", path.string(), why));
 }
 

@@ -109,7 +109,7 @@ Result<std::size_t> UnpackedInput::read(std::span<char> text, std::chrono::milli
     return text.size() - left.size();
 }
 
-tl::unexpected<Error> truncated_archive(const std::string& name) {
+std::unexpected<Error> truncated_archive(const std::string& name) {
     return failure(ErrorCode::malformed, name + " is truncated; only its complete lines were sent");
 }
 

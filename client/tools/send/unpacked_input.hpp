@@ -57,6 +57,6 @@ private:
 };
 
 /// Returns the error for a compressed input that ends prematurely.
-[[nodiscard]] tl::unexpected<Error> truncated_archive(const std::string& name);
+[[nodiscard]] std::unexpected<Error> truncated_archive(const std::string& name);
 
 }  // namespace anel::command

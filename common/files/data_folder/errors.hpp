@@ -11,14 +11,14 @@
 namespace anel {
 
 template <class... Args>
-[[nodiscard]] tl::unexpected<Error> epoch_must_end(fmt::format_string<Args...> text, Args&&... args) {
+[[nodiscard]] std::unexpected<Error> epoch_must_end(fmt::format_string<Args...> text, Args&&... args) {
     return failure(ErrorCode::epoch_must_end, fmt::format(text, std::forward<Args>(args)...));
 }
 
-[[nodiscard]] inline tl::unexpected<Error> ledger_damaged(std::string cause, Hint hint = {}) {
+[[nodiscard]] inline std::unexpected<Error> ledger_damaged(std::string cause, Hint hint = {}) {
     return failure(ErrorCode::ledger_damaged, std::move(cause), std::move(hint));
 }
-[[nodiscard]] inline tl::unexpected<Error> modified_externally(std::string cause, Hint hint = {}) {
+[[nodiscard]] inline std::unexpected<Error> modified_externally(std::string cause, Hint hint = {}) {
     return failure(ErrorCode::modified_externally, std::move(cause), std::move(hint));
 }
 

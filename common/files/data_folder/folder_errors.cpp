@@ -69,7 +69,7 @@ std::string command_to_open(const std::string& folder, const struct stat& owned)
                        owned.st_gid);
 }
 
-tl::unexpected<Error> not_allowed(const std::filesystem::path& folder) {
+std::unexpected<Error> not_allowed(const std::filesystem::path& folder) {
     const auto name = folder.string();
     struct stat status{};
     if (::stat(reachable(folder).c_str(), &status) != 0) {
@@ -92,7 +92,7 @@ tl::unexpected<Error> not_allowed(const std::filesystem::path& folder) {
 
 }  // namespace
 
-tl::unexpected<Error> explain(const Folders& folders, Error error, int error_number) {
+std::unexpected<Error> explain(const Folders& folders, Error error, int error_number) {
     const PermissionScope scope{user_for(folders.path)};
     const auto name = "data folder " + folders.path.string();
     switch (error_number) {
@@ -104,7 +104,7 @@ tl::unexpected<Error> explain(const Folders& folders, Error error, int error_num
             return folders.data.volume().value_or(VolumeStatus{}).lacks_inodes()
                        ? unusable(name + " is on a disk without free inodes", "remove files")
                        : unusable(name + " is on a full disk", "free some space");
-        default: return tl::unexpected{std::move(error)};
+        default: return std::unexpected{std::move(error)};
     }
 }
 

@@ -7,6 +7,6 @@ namespace anel {
 
 /// Returns a clearer error, with a hint, if `error_number` indicates missing permissions, a read-only mount or a full
 /// disk. Otherwise, returns `error` unchanged.
-[[nodiscard]] tl::unexpected<Error> explain(const Folders& folders, Error error, int error_number);
+[[nodiscard]] std::unexpected<Error> explain(const Folders& folders, Error error, int error_number);
 
 }  // namespace anel

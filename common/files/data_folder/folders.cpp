@@ -126,7 +126,7 @@ Result<void> check_parts(const Folders& folders) {
 
 }  // namespace
 
-tl::unexpected<Error> unusable(std::string cause, Hint hint) {
+std::unexpected<Error> unusable(std::string cause, Hint hint) {
     return failure(ErrorCode::folder_unusable, std::move(cause), std::move(hint));
 }
 

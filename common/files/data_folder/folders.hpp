@@ -26,7 +26,7 @@ struct Folders {
 };
 
 /// Builds a `folder_unusable` error.
-[[nodiscard]] tl::unexpected<Error> unusable(std::string cause, Hint hint = {});
+[[nodiscard]] std::unexpected<Error> unusable(std::string cause, Hint hint = {});
 
 /// Whether the path is on a network or VM share, where cached data may be stale because another machine can write to
 /// it. 9p is not detected, because it reports the host's file system type.

@@ -30,10 +30,10 @@ bool is_partial_ledger(const Folder& folder) {
 Result<void> remove_entry(const Folder& parent, const std::string& name, Removal removal) {
     const auto folder = parent.open_folder(name, O_NOFOLLOW).value_or(Folder{});
     if (!folder.valid()) {
-        if (removal != Removal::empty_folders) return parent.remove(name).map([](bool) {});
-        return tl::unexpected{Error{ErrorCode::io_failed,
-                                    parent.path_of(name) + " was not removed, because it is not part of a ledger",
-                                    "inspect it, then move or remove it yourself", ENOTEMPTY}};
+        if (removal != Removal::empty_folders) return parent.remove(name).transform([](bool) {});
+        return std::unexpected{Error{ErrorCode::io_failed,
+                                     parent.path_of(name) + " was not removed, because it is not part of a ledger",
+                                     "inspect it, then move or remove it yourself", ENOTEMPTY}};
     }
     if (removal == Removal::ledgers_only)
         removal = ledger_owner(folder.fd()) || is_partial_ledger(folder) ? Removal::everything : Removal::empty_folders;

@@ -61,15 +61,15 @@ std::string Folder::path_of(const std::string& name) const {
     return path() + (path().ends_with('/') ? "" : "/") + name;
 }
 
-tl::unexpected<Error> Folder::entry_failure(std::string_view verb, const std::string& name, int error) const {
+std::unexpected<Error> Folder::entry_failure(std::string_view verb, const std::string& name, int error) const {
     auto failed = io_failure(fmt::format("{} {}", verb, path_of(name)), is_missing() ? ENOENT : error);
     // The system says "No space left on device", which is confusing, because df shows free space.
     if (error == ENOSPC && volume().value_or(VolumeStatus{}).lacks_inodes())
-        failed.value().cause = fmt::format("cannot {} {}: no inodes are left (df -i)", verb, path_of(name));
+        failed.error().cause = fmt::format("cannot {} {}: no inodes are left (df -i)", verb, path_of(name));
     return failed;
 }
 
-tl::unexpected<Error> Folder::denied(const std::string& name) const {
+std::unexpected<Error> Folder::denied(const std::string& name) const {
     auto failed = entry_failure("open", name, EACCES);
     struct stat parent{};
     struct stat file{};
@@ -77,7 +77,7 @@ tl::unexpected<Error> Folder::denied(const std::string& name) const {
         file.st_uid == ::geteuid()) {
         return failed;
     }
-    failed.value().hint = parent.st_uid == ::geteuid() && file.st_uid == 0
+    failed.error().hint = parent.st_uid == ::geteuid() && file.st_uid == 0
                               ? fmt::format("root owns it; if you put it there, run chown -R {}:{} {}", parent.st_uid,
                                             parent.st_gid, path_of(name))
                               : fmt::format("run this as its owner (uid {}), or as a member of its group (gid {})",

@@ -91,8 +91,8 @@ private:
 
     [[nodiscard]] Result<Descriptor> open_entry(const std::string& name, int flags, mode_t mode) const;
     /// Builds the error "cannot VERB PATH/NAME: strerror".
-    [[nodiscard]] tl::unexpected<Error> entry_failure(std::string_view verb, const std::string& name, int error) const;
-    [[nodiscard]] tl::unexpected<Error> denied(const std::string& name) const;
+    [[nodiscard]] std::unexpected<Error> entry_failure(std::string_view verb, const std::string& name, int error) const;
+    [[nodiscard]] std::unexpected<Error> denied(const std::string& name) const;
 };
 
 // These two act as the user for the path (privilege.hpp).

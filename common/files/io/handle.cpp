@@ -25,7 +25,7 @@ const std::string& Handle::path() const {
 
 std::string Handle::stable_path() const { return fmt::format("/proc/self/fd/{}", fd()); }
 
-tl::unexpected<Error> Handle::cannot(std::string_view verb, int error) const {
+std::unexpected<Error> Handle::cannot(std::string_view verb, int error) const {
     return io_failure(fmt::format("{} {}", verb, path()), is_missing() ? ENOENT : error);
 }
 

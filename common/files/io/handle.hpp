@@ -59,7 +59,7 @@ public:
 
 protected:
     /// Builds the error "cannot VERB PATH: strerror".
-    [[nodiscard]] tl::unexpected<Error> cannot(std::string_view verb, int error) const;
+    [[nodiscard]] std::unexpected<Error> cannot(std::string_view verb, int error) const;
     /// Whether the handle stands for a file that does not exist. An empty handle does not.
     [[nodiscard]] bool is_missing() const { return opened_ && !valid(); }
 

@@ -9,19 +9,19 @@
 
 namespace anel {
 
-tl::unexpected<Error> io_failure(std::string_view what, int error) {
+std::unexpected<Error> io_failure(std::string_view what, int error) {
     const auto code = error == ENOSPC || error == EDQUOT ? ErrorCode::disk_full : ErrorCode::io_failed;
     const char* why = error == ELOOP && refuses_links() ? "it is a symbolic link, which root does not follow here"
                                                         : std::strerror(error);
-    return tl::unexpected{Error{code, fmt::format("cannot {}: {}", what, why), {}, error}};
+    return std::unexpected{Error{code, fmt::format("cannot {}: {}", what, why), {}, error}};
 }
 
-tl::unexpected<Error> sync_failure(std::string_view what, int error) {
+std::unexpected<Error> sync_failure(std::string_view what, int error) {
     return failure(ErrorCode::sync_failed,
                    fmt::format("cannot sync {} to disk: {}; recent writes may be lost", what, std::strerror(error)));
 }
 
-tl::unexpected<Error> not_stored(std::string_view what) {
+std::unexpected<Error> not_stored(std::string_view what) {
     return failure(ErrorCode::sync_failed,
                    fmt::format("part of {} is missing from the disk, although its sync succeeded", what),
                    "check the disk and restart; if the error recurs, unmount and remount the volume first");

@@ -8,10 +8,10 @@
 namespace anel {
 
 /// Builds the error "cannot WHAT: strerror". Its code is `disk_full` for ENOSPC and EDQUOT, and otherwise `io_failed`.
-[[nodiscard]] tl::unexpected<Error> io_failure(std::string_view what, int error);
-[[nodiscard]] tl::unexpected<Error> sync_failure(std::string_view what, int error);
+[[nodiscard]] std::unexpected<Error> io_failure(std::string_view what, int error);
+[[nodiscard]] std::unexpected<Error> sync_failure(std::string_view what, int error);
 /// Builds the `sync_failed` error for data that is missing from the disk despite a successful sync.
-[[nodiscard]] tl::unexpected<Error> not_stored(std::string_view what);
+[[nodiscard]] std::unexpected<Error> not_stored(std::string_view what);
 
 /// Returns the system's words for the error, such as "Permission denied", or else its cause.
 [[nodiscard]] std::string reason_of(const Error& error);

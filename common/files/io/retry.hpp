@@ -9,7 +9,7 @@
 namespace anel {
 
 /// Says that an attempt has lost a race with another process.
-[[nodiscard]] inline tl::unexpected<Error> try_again(std::string cause) {
+[[nodiscard]] inline std::unexpected<Error> try_again(std::string cause) {
     return failure(ErrorCode::try_again, std::move(cause));
 }
 

@@ -177,7 +177,7 @@ Result<FieldReader::Head> FieldReader::head(std::uint64_t version, std::string_v
     return Head{*kind, *elements - 2};
 }
 
-tl::unexpected<Error> FieldReader::wrong(std::string_view field, std::string_view allowed) const {
+std::unexpected<Error> FieldReader::wrong(std::string_view field, std::string_view allowed) const {
     const auto found = ok() || refused_->empty() ? "missing" : describe(first_value(*refused_));
     return failure(ErrorCode::malformed, fmt::format("{} is {}; it must be {}", field, found, allowed));
 }

@@ -26,7 +26,7 @@ public:
     [[nodiscard]] bool done() const { return ok() && rest_.empty(); }
     [[nodiscard]] BytesView rest() const { return rest_; }
     /// Builds the error for a failed read from the field's name, the value found, and the allowed values.
-    [[nodiscard]] tl::unexpected<Error> wrong(std::string_view field, std::string_view allowed) const;
+    [[nodiscard]] std::unexpected<Error> wrong(std::string_view field, std::string_view allowed) const;
 
     struct Head {
         std::string_view kind;

@@ -98,7 +98,7 @@ Result<void> record_backup(const std::string& folder, std::chrono::sys_seconds b
                : write_backup_time(folders, last_backup_file, begun, report.last_entry);
 }
 
-tl::unexpected<Error> old_damage_error(const BackupReport& report, const BackupFlags& flags) {
+std::unexpected<Error> old_damage_error(const BackupReport& report, const BackupFlags& flags) {
     return modified_externally(fmt::format(
         "the new messages are backed up, but the backup in {} is damaged: {}. The data folder has no intact copy of "
         "those messages either. Restore an intact copy of the file, or keep this backup, and back up into a new folder",
@@ -109,7 +109,7 @@ tl::unexpected<Error> old_damage_error(const BackupReport& report, const BackupF
 Result<BackupReport> update_with_hold(const BackupFlags& flags, const Progress& progress, BackupHold& hold) {
     auto report = update_backup(flags.folder, flags.target, progress, flags.verify, &hold);
     if (report)
-        hold.finish(report->damage.empty() ? std::nullopt : std::optional{old_damage_error(*report, flags).value()});
+        hold.finish(report->damage.empty() ? std::nullopt : std::optional{old_damage_error(*report, flags).error()});
     // An update that finds its target in use, or its replica behind, has only come at the wrong moment.
     else if (report.error().error_number != EWOULDBLOCK && report.error().code != ErrorCode::try_again)
         hold.finish(report.error());
@@ -171,9 +171,9 @@ int run_backup(const BackupFlags& flags) {
     } else {
         warn_of_gap(flags.folder);
     }
-    if (!report->is_intact()) return fail("backup", damaged_copy_error(flags.folder).value());
+    if (!report->is_intact()) return fail("backup", damaged_copy_error(flags.folder).error());
     if (!report->damage.empty())
-        return fail("backup", old_damage_error(*report, flags).value().message(), exit_incomplete);
+        return fail("backup", old_damage_error(*report, flags).error().message(), exit_incomplete);
     if (!lag.empty()) {
         fmt::print(
             stderr,

@@ -12,7 +12,7 @@
 namespace anel::command {
 namespace {
 
-tl::unexpected<ReadError> not_recorded(const client::ClientError& error) {
+std::unexpected<ReadError> not_recorded(const client::ClientError& error) {
     return read_failure(ReadFault::unreadable, "cannot store the record of the erasure: " + to_text(error));
 }
 

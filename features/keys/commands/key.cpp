@@ -77,7 +77,7 @@ Result<Folder> write_for_client(const std::string& path, const Certificate& cert
         return create_file(parent, name, {.kind = name, .mode = 0600}, {as_bytes(text_of(certificate))});
     });
     if (made.value_or(false)) return folder;
-    const auto why = made ? io_failure("create " + path, EEXIST).value().message() : made.error().message();
+    const auto why = made ? io_failure("create " + path, EEXIST).error().message() : made.error().message();
     return refusal(why + "; specify another file with --out, or print the key with --out -");
 }
 
@@ -169,11 +169,11 @@ Result<int> make_key(const KeyOptions& options) {
                             : add_key(folders, options.name, public_part).and_then(into_folder);
     if (!added && added.error().code != ErrorCode::unreachable) {
         if (!prints) out.try_remove(std::filesystem::path{path}.filename());
-        return tl::unexpected{added.error()};
+        return std::unexpected{added.error()};
     }
     if (prints) fmt::print("{}", text_of(certificate));
     else fmt::print("{}: give this file to the client, which passes it with --key or ANEL_KEY\n", path);
-    if (!added) return tl::unexpected{added.error()};
+    if (!added) return std::unexpected{added.error()};
     std::FILE* to = prints ? stderr : stdout;
     if (is_first) fmt::print(to, "This is the first key: the ring now accepts only clients with a key.\n");
     print_same_sender(to, others, ANEL_TRY(rights_of(certificate, options.name)));

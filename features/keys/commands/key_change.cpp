@@ -43,7 +43,7 @@ Result<void> wait_until_propagated(const Folders& folders, const std::string& na
                                    folder));
     }
     const auto left = ANEL_TRY(wait_for_keys(servers_timeout, [&] {
-        return key_changes(folders).map(
+        return key_changes(folders).transform(
             [&](const auto& changes) { return std::string{changes.contains(name) ? "the servers" : ""}; });
     }));
     if (left.empty()) return {};
@@ -55,7 +55,7 @@ Result<void> wait_until_propagated(const Folders& folders, const std::string& na
 
 Result<SharedKeys> wait_for_all_nodes(const Folders& folders) {
     const auto read = [&] {
-        return read_shared_keys(folders).map([](auto got) { return got.value_or(SharedKeys{}); });
+        return read_shared_keys(folders).transform([](auto got) { return got.value_or(SharedKeys{}); });
     };
     auto keys = ANEL_TRY(read());
     const auto version = keys.version;
@@ -94,7 +94,7 @@ Result<SharedKeys> change_ring_keys(const Folders& folders, const KeySet& change
     }
     return wait_until_propagated(folders, *name)
         .and_then([&] { return wait_for_all_nodes(folders); })
-        .map_error(
+        .transform_error(
             [](const Error& error) { return Error{ErrorCode::unreachable, "not done yet: " + error.message()}; });
 }
 

@@ -159,7 +159,7 @@ int run(const RepairFlags& flags) {
         !flags.from.empty() && !flags.dry_run &&
         (healed->obstacle || !healed->left.empty() || (report->adopted && report->gives_up_text()));
     auto more = heals_again ? heal_and_print(flags, options, progress) : HealReport{};
-    if (more && more->obstacle) more = tl::unexpected{Error{*more->obstacle}};
+    if (more && more->obstacle) more = std::unexpected{Error{*more->obstacle}};
     if (heals_again && more) healed->left = more->left;
     if (more) print_unhealed(*healed, flags);
     const auto healed_first = healed->healed.size();

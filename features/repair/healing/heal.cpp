@@ -62,7 +62,7 @@ TextEnd end_of(const CheckpointMark& mark) { return {mark.round, mark.sequence, 
 
 Result<HealSource> open_heal_source(const HealOptions& options) {
     ANEL_TRY(add_target_folder(options.source));
-    return HealSource::open(options.source).map_error([](Error error) {
+    return HealSource::open(options.source).transform_error([](Error error) {
         error.cause = "--from: " + error.cause;
         if (error.code != ErrorCode::folder_unusable && error.code != ErrorCode::unsupported)
             error.hint = "use another backup or replica";

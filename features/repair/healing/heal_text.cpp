@@ -114,7 +114,8 @@ Result<void> heal_in_place(const Healing& healing, const TextPlan& plan, HealRep
 }  // namespace
 
 Result<bool> heal_text(const Healing& healing, const TextPlan& plan, HealReport& report) {
-    if (plan.method == TextPlan::Method::in_place) return heal_in_place(healing, plan, report).map([] { return true; });
+    if (plan.method == TextPlan::Method::in_place)
+        return heal_in_place(healing, plan, report).transform([] { return true; });
     auto replaced = RotatedHealer{healing, plan}.replace();
     if (!replaced && ANEL_TRY(healing.is_gone(plan.file))) return false;
     return replaced;

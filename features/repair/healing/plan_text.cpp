@@ -61,7 +61,7 @@ Result<void> plan_replacement(const Healing& healing, const IndexPlan& index, Te
 Result<void> check_may_overwrite(const Folders& folders) {
     auto ledger = ANEL_TRY(open_to_read(folders.path, MissingOutput::allow));
     const auto report = ANEL_TRY(verify_ledger(ledger.view(), ledger.output, VerifyScope::journal));
-    return report.failure ? tl::unexpected{*report.failure} : Result<void>{};
+    return report.failure ? std::unexpected{*report.failure} : Result<void>{};
 }
 
 Result<void> plan_in_place(const Healing& healing, const IndexPlan& index, TextPlan& plan) {

@@ -31,7 +31,7 @@ Result<void> RotatedCopy::write(NewFile& copy, const std::function<Result<void>(
 
 Result<bool> RotatedCopy::put_in_place(NewFile& copy) const {
     // A network share can neither exchange two files nor replace one that is open.
-    if (is_in_backup) return copy.replace(name).map([] { return true; });
+    if (is_in_backup) return copy.replace(name).transform([] { return true; });
     // Unlike a rename, an exchange fails if the file is gone. The hidden name is one that the next compression cleans up
     // if we are killed.
     const auto hidden = fmt::format(".archive.{:016x}.new", env().random());

@@ -67,7 +67,7 @@ private:
         checkpoint_ = ANEL_TRY(snapshot_.checkpoint());
         if (checkpoint_) report_.checkpoint = checkpoint_->mark.round;
         if (checkpoint_ ? checkpoint_->mark == mark_ : !snapshot_.has_checkpoint()) return {};
-        const auto damage = checkpoint_is_damaged(view_.folders).value();
+        const auto damage = checkpoint_is_damaged(view_.folders).error();
         report_.add(
             {.kind = FindingKind::sessions, .text = damage.cause, .hint = hint_for(view_.folders, damage.hint).text});
         return {};
@@ -365,7 +365,7 @@ Result<VerifyReport> verify_ledger(const LedgerView& view, OutputReader& output,
             return Verifier{snapshot, scope, from, report}.run(progress);
         });
         if (!pass && (pass.error().code == ErrorCode::try_again || pass.error().code == ErrorCode::unsupported))
-            return tl::unexpected{pass.error()};
+            return std::unexpected{pass.error()};
         const auto explained = explain_findings(view, output, report);
         return concluded(std::move(report), pass ? explained : pass, view.folders.path);
     });

@@ -209,7 +209,7 @@ void report_discarded_text(const Folders& folders, VerifyReport& report) {
 void report_bad_blocks(const std::filesystem::path& folder, VerifyReport& report) {
     for (const auto& path : BadBlocks::take_files()) {
         const auto error =
-            with_hint_for(folder, ledger_damaged(path + " has an unreadable block", hints::salvage(folder)).value());
+            with_hint_for(folder, ledger_damaged(path + " has an unreadable block", hints::salvage(folder)).error());
         report.add({.kind = FindingKind::unreadable, .text = error.cause, .hint = error.hint.text, .path = path});
     }
 }

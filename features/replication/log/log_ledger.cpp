@@ -176,7 +176,7 @@ Result<void> LogLedger::take_part(const LogEntry& part) {
                                    next.value, part.round.value),
                        restart_hint);
     }
-    if (own_ && part.writer != position_after(own_->header, {}).hash) return tl::unexpected{decided_twice(next)};
+    if (own_ && part.writer != position_after(own_->header, {}).hash) return std::unexpected{decided_twice(next)};
     if (part.part == 0) pieces_.clear();
     if (!own_) ANEL_TRY(add_piece(part, pieces_));
     next_part_ = part.part + 1;
@@ -202,12 +202,12 @@ void LogLedger::fail(Error error) {
     }
     error = with_hint_for_replica(std::move(error));
     error_ = error;
-    options_.durable(tl::unexpected{std::move(error)});
+    options_.durable(std::unexpected{std::move(error)});
     moved_.notify_all();
 }
 
 Result<void> LogLedger::check() const {
-    if (error_) return tl::unexpected{*error_};
+    if (error_) return std::unexpected{*error_};
     if (stopped_) return failure(ErrorCode::cancelled, "the node is shutting down");
     return {};
 }
@@ -405,8 +405,8 @@ Result<History> LogLedger::read_replica(Round applied) {
     // The history is read from the local disk. If the disk has lost rounds that are in the log, fail so that the core
     // does not decide those rounds a second time.
     if (history.tip.round != replica_.end().round) {
-        fail(round_was_lost(history.tip.round.next()).value());
-        return tl::unexpected{check().error()};
+        fail(round_was_lost(history.tip.round.next()).error());
+        return std::unexpected{check().error()};
     }
     return with_log_numbers(std::move(history));
 }

@@ -44,7 +44,7 @@ std::size_t piece_bytes_for(std::size_t entry_bytes_max) {
            field_bytes_max;
 }
 
-tl::unexpected<Error> damaged_round(Round round, std::string_view why) {
+std::unexpected<Error> damaged_round(Round round, std::string_view why) {
     return failure(ErrorCode::ledger_damaged,
                    fmt::format("round {} of the replicated log is corrupt: {}", round.value, why), corrupt_log_hint);
 }

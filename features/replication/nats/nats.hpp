@@ -37,7 +37,7 @@ inline constexpr auto free_space_hint =
 }
 
 /// Builds an error about the `ledger` setting or its servers.
-[[nodiscard]] inline tl::unexpected<Error> wrong_ledger(const std::string& cause, Hint hint = {}) {
+[[nodiscard]] inline std::unexpected<Error> wrong_ledger(const std::string& cause, Hint hint = {}) {
     return failure(ErrorCode::bad_configuration, "ledger (ANEL_LEDGER): " + cause, std::move(hint));
 }
 

@@ -212,7 +212,7 @@ Result<void> check_connection(NatsConnection& connection, const EngineAddress& a
 Result<std::optional<StreamFacts>> ask_for_stream(NatsConnection& connection, const EngineAddress& address) {
     const auto answer = connection.ask("STREAM.INFO." + stream_of(address));
     if (answer && answer->error_code == JetStreamAnswer::no_such_stream) return std::nullopt;
-    if (answer && answer->is_refusal()) return tl::unexpected{refusal_in(*answer)};
+    if (answer && answer->is_refusal()) return std::unexpected{refusal_in(*answer)};
     if (auto stream = answer ? stream_facts_of(*answer) : std::nullopt; stream && stream->has_leader) return stream;
     return failure(
         ErrorCode::unreachable,

@@ -69,12 +69,12 @@ Result<NatsConnection::Socket> NatsConnection::open(const std::string& silent, c
         if (!handle && !refused) refused = handle.error();
     }
     was_refused_ = refused.has_value();
-    if (refused) return tl::unexpected{*refused};
+    if (refused) return std::unexpected{*refused};
     const auto all = hide_passwords(fmt::format("{}", fmt::join(address_.servers, ",")));
     const Error silence{ErrorCode::unreachable, fmt::format("no server answers at {}", all)};
     // Until the first connection succeeds, leave this to the caller, because the servers may still be starting.
     if (openings_ > 0 && !stop.stop_requested()) warnings_->report(silence);
-    return tl::unexpected{silence};
+    return std::unexpected{silence};
 }
 
 Result<NatsHandle> NatsConnection::log_in(const std::string& server) {
@@ -156,7 +156,7 @@ Result<void> NatsConnection::wait_until_tried() {
     changed_.wait(lock, [this] { return socket_ || failed_; });
     if (socket_) return {};
     return failed_->code == ErrorCode::bad_configuration ? wrong_ledger(failed_->cause, failed_->hint)
-                                                         : tl::unexpected{*failed_};
+                                                         : std::unexpected{*failed_};
 }
 
 NatsConnection::Socket NatsConnection::socket(std::chrono::milliseconds timeout) {

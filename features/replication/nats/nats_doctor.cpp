@@ -47,7 +47,7 @@ Result<void> try_append(NatsConnection& connection, const EngineAddress& address
     const auto never = std::to_string(std::numeric_limits<std::int64_t>::max());
     const auto answer =
         connection.request({.subject = log_subject_of(address, about.start.id), .headers = {{expected_header, never}}});
-    if (answer && answer->is_refusal()) return tl::unexpected{refusal_in(*answer)};
+    if (answer && answer->is_refusal()) return std::unexpected{refusal_in(*answer)};
     return connection.try_subjects({}, {});
 }
 

@@ -57,8 +57,8 @@ Result<void> check_no_live_node(NatsRegister& nodes, const EngineAddress& addres
 
 /// Asks the servers to create the stream. Always returns an error so that the caller polls again, because another
 /// node may have created the stream first with a different ledger.
-tl::unexpected<Error> make_stream(NatsConnection& connection, const EngineAddress& address,
-                                  const StreamDescription& about) {
+std::unexpected<Error> make_stream(NatsConnection& connection, const EngineAddress& address,
+                                   const StreamDescription& about) {
     const nlohmann::json config{{"name", stream_of(address)},
                                 {"description", to_text(about)},
                                 {"subjects", nlohmann::json::array({log_subject_of(address, about.start.id)})},
@@ -70,9 +70,9 @@ tl::unexpected<Error> make_stream(NatsConnection& connection, const EngineAddres
     const auto answer = connection.create_stream(config, 2s);
     if (answer && answer->error_code == JetStreamAnswer::not_clustered)
         return wrong_ledger("the servers do not form a cluster", "add a cluster block to their configuration");
-    if (answer && answer->is_refusal()) return tl::unexpected{refusal_in(*answer)};
+    if (answer && answer->is_refusal()) return std::unexpected{refusal_in(*answer)};
     const auto permitted = connection.try_subjects({"$JS.API.STREAM.CREATE." + stream_of(address)}, {});
-    if (!permitted) return tl::unexpected{permitted.error()};
+    if (!permitted) return std::unexpected{permitted.error()};
     return failure(ErrorCode::unreachable, "the servers have not created the ledger's stream yet");
 }
 

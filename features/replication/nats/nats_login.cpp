@@ -70,7 +70,7 @@ std::string last_nats_error(natsStatus status) {
     return std::string{reason};
 }
 
-tl::unexpected<Error> unusable_file(const std::string& text) { return failure(ErrorCode::bad_configuration, text); }
+std::unexpected<Error> unusable_file(const std::string& text) { return failure(ErrorCode::bad_configuration, text); }
 
 Result<void> check_loaded(natsStatus status) {
     if (status == NATS_OK) return {};

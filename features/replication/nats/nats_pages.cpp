@@ -8,7 +8,7 @@
 namespace anel {
 namespace {
 
-tl::unexpected<Error> unknown_facts(const Endpoint& at, std::string_view why) {
+std::unexpected<Error> unknown_facts(const Endpoint& at, std::string_view why) {
     return failure(ErrorCode::unreachable, fmt::format("{}: {}", to_text(at), why));
 }
 

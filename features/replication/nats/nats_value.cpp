@@ -34,7 +34,7 @@ NatsValue::NatsValue(std::shared_ptr<NatsConnection> connection, const EngineAdd
       subjects_{fmt::format("anel.{}.keys.*", address.name)},
       subject_{fmt::format("anel.{}.keys.{:016x}{}", address.name, ledger.value, suffix)} {}
 
-tl::unexpected<Error> NatsValue::failed(const std::optional<JetStreamAnswer>& answer) const {
+std::unexpected<Error> NatsValue::failed(const std::optional<JetStreamAnswer>& answer) const {
     const auto why =
         answer && !answer->error.empty() ? refusal_in(*answer).message() : "the servers are not responding";
     return failure(ErrorCode::unreachable, fmt::format("stream {}: {}", stream_, why));

@@ -24,7 +24,7 @@ public:
 
 private:
     /// @param answer  the rejection, or nullopt if there was no response
-    [[nodiscard]] tl::unexpected<Error> failed(const std::optional<JetStreamAnswer>& answer) const;
+    [[nodiscard]] std::unexpected<Error> failed(const std::optional<JetStreamAnswer>& answer) const;
 
     std::shared_ptr<NatsConnection> connection_;
     std::string stream_;

@@ -19,7 +19,7 @@ Instant time_of_env() { return Instant{std::chrono::duration_cast<Duration>(env(
 
 }  // namespace
 
-tl::unexpected<Error> round_was_lost(Round round) {
+std::unexpected<Error> round_was_lost(Round round) {
     return failure(ErrorCode::sync_failed, fmt::format("the disk lost round {} before it was synced", round.value),
                    "check the disk, and restart the node to fetch the round from the replicated log again");
 }

@@ -65,7 +65,7 @@ public:
     [[nodiscard]] Result<void> make_durable() { return ledger_->make_durable(segment_, round()); }
     [[nodiscard]] Result<void> check() const { return ledger_->check(); }
     [[nodiscard]] Result<void> remove_foreign_text() {
-        return ledger_->has_foreign_text().map([](bool) {});
+        return ledger_->has_foreign_text().transform([](bool) {});
     }
     [[nodiscard]] Result<void> check_path() const { return ledger_->check_path(); }
     [[nodiscard]] Result<History> read(Round applied) { return ledger_->read(applied); }
@@ -98,6 +98,6 @@ private:
 };
 
 /// Builds the error for a replica that has lost a round after writing it.
-[[nodiscard]] tl::unexpected<Error> round_was_lost(Round round);
+[[nodiscard]] std::unexpected<Error> round_was_lost(Round round);
 
 }  // namespace anel

@@ -21,7 +21,7 @@ Result<bool> is_whole_copy(const std::filesystem::path& folder, std::optional<Bo
         ledger.and_then([](OpenedLedger& opened) { return verify_ledger(opened.view(), opened.output); });
     const auto error = found ? found->failure : found.error();
     // An I/O error does not mean that the copy is damaged.
-    if (error && error->code == ErrorCode::io_failed) return tl::unexpected{*error};
+    if (error && error->code == ErrorCode::io_failed) return std::unexpected{*error};
     return !error && check_restorable(*found) && !found->has(FindingKind::unreadable) &&
            RepairReport{*found}.is_whole_copy();
 }

@@ -46,7 +46,7 @@ void ReplicaThread::add(LoggedRound round) {
 
 Result<void> ReplicaThread::check() const {
     const Lock lock{mutex_};
-    if (error_) return tl::unexpected{*error_};
+    if (error_) return std::unexpected{*error_};
     return replica_->check();
 }
 
@@ -58,19 +58,19 @@ ReplicaThread::Lock ReplicaThread::wait_idle() {
 
 Result<void> ReplicaThread::make_durable() {
     const auto lock = wait_idle();
-    if (error_) return tl::unexpected{*error_};
+    if (error_) return std::unexpected{*error_};
     return replica_->make_durable();
 }
 
 Result<History> ReplicaThread::read(Round applied) {
     const auto lock = wait_idle();
-    if (error_) return tl::unexpected{*error_};
+    if (error_) return std::unexpected{*error_};
     return replica_->read(applied);
 }
 
 Result<void> ReplicaThread::check_contains(const Tip& known) {
     const auto lock = wait_idle();
-    if (error_) return tl::unexpected{*error_};
+    if (error_) return std::unexpected{*error_};
     return replica_->check_contains(known);
 }
 

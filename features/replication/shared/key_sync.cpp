@@ -96,7 +96,8 @@ Result<void> KeySync::read_folder() {
     const auto clients = ANEL_TRY(client_files(folders_));
     for (const auto& file : clients) {
         if (file.is_secret) continue;
-        const auto entry = file.rights.map([&](const auto& rights) { return entry_of(file.name, server, rights); });
+        const auto entry =
+            file.rights.transform([&](const auto& rights) { return entry_of(file.name, server, rights); });
         if (entry && is_well_formed(file.key, *entry)) {
             initial_keys_.entries.emplace(file.key, *entry);
             continue;

@@ -41,7 +41,7 @@ Result<std::optional<OneTimeKey>> prove_write_access(const RotateOptions& option
 Result<void> rotate_now(const RotateOptions& options, const char* command) {
     const auto refused = [](std::string why) { return failure(ErrorCode::io_failed, std::move(why)); };
     const auto ring = choose_ring(options.nodes, options.folder);
-    if (!ring) return tl::unexpected{ring.error()};
+    if (!ring) return std::unexpected{ring.error()};
     auto wanted = ring->client_options();
     wanted.client_id = fmt::format("{}{:016x}", rotate_prefix, random_number());
     wanted.ephemeral = true;

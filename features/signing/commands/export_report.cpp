@@ -69,7 +69,7 @@ public:
     }
 
 private:
-    static tl::unexpected<ReadError> other_tree(Sequence sequence) {
+    static std::unexpected<ReadError> other_tree(Sequence sequence) {
         return read_failure(ReadFault::other_history,
                             fmt::format("sequence {} is not signed in the same tree as the last match, because the "
                                         "signer started over; make a report for each period",

@@ -33,7 +33,7 @@ int prove_message(const ProveFlags& flags) {
     if (sequence == 0) {
         return fail(
             "prove",
-            invalid_value("sequence", flags.sequence, "at least 1; for a consistency proof, use --from").value(),
+            invalid_value("sequence", flags.sequence, "at least 1; for a consistency proof, use --from").error(),
             exit_usage);
     }
     const auto chosen = open_source(flags.where, flags.key_file);

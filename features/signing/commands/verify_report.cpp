@@ -19,7 +19,7 @@ namespace {
 /// More than the largest report needs for either file.
 constexpr std::size_t report_file_bytes_max = std::size_t{3} << 30U;
 
-tl::unexpected<Error> report_differs(std::string why) { return failure(ErrorCode::malformed, std::move(why)); }
+std::unexpected<Error> report_differs(std::string why) { return failure(ErrorCode::malformed, std::move(why)); }
 
 /// Compares rows.csv with the rows that it must have. It may have gained a byte order mark or CR LF line ends, and lost
 /// or gained line ends at its end.

@@ -151,7 +151,7 @@ private:
 
     /// Opens the replica, connects to the servers, and catches up with the log.
     Result<void> open_ledger(const LedgerOptions& options) {
-        const auto own = ANEL_TRY(LocalReplica::id_of(options.folder).map_error(with_hint_for_replica));
+        const auto own = ANEL_TRY(LocalReplica::id_of(options.folder).transform_error(with_hint_for_replica));
         LocalReplica::Options replica_options{.folder = options.folder,
                                               .id = own.value_or(LedgerId{}),
                                               .format = options.format,
@@ -163,7 +163,7 @@ private:
                                               .warn = options.warn};
         if (own) ANEL_TRY(refetch_damaged(options, *own));
         std::unique_ptr<LocalReplica> replica;
-        if (own) replica = ANEL_TRY(LocalReplica::open(replica_options).map_error(with_hint_for_replica));
+        if (own) replica = ANEL_TRY(LocalReplica::open(replica_options).transform_error(with_hint_for_replica));
         awaited_ = "the servers of ANEL_LEDGER";
         engine_ = ANEL_TRY(open_own_log(engine_address_of(settings_), replica.get(), options.format));
         replica_options.id = engine_.start.id;

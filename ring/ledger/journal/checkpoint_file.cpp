@@ -182,7 +182,7 @@ Result<std::optional<CheckpointMark>> newest_mark(const Folders& folders, Ledger
     return std::optional{read->mark};
 }
 
-tl::unexpected<Error> checkpoint_is_damaged(const Folders& folders) {
+std::unexpected<Error> checkpoint_is_damaged(const Folders& folders) {
     return ledger_damaged(fmt::format("the newest checkpoint in {}/.anel/checkpoint is damaged", folders.path.string()),
                           hints::salvage(folders.path));
 }

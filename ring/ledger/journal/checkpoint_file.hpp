@@ -53,7 +53,7 @@ struct UnreadCheckpoint {
 [[nodiscard]] Result<std::optional<CheckpointMark>> newest_mark(const Folders& folders, LedgerId ledger);
 
 /// Returns the error to report when the newest checkpoint has a valid header but unreadable sessions.
-[[nodiscard]] tl::unexpected<Error> checkpoint_is_damaged(const Folders& folders);
+[[nodiscard]] std::unexpected<Error> checkpoint_is_damaged(const Folders& folders);
 
 /// Deletes the checkpoints before `mark`, and moves obsolete segments to the spare folder for reuse. No sync is needed:
 /// if a segment reappears after a power cut, the checkpoint shows that it is obsolete.

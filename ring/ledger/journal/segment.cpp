@@ -101,7 +101,7 @@ Result<bool> Segment::try_seal(std::uint64_t slots) { return counters_.exchange(
 
 Result<void> Segment::touch_counters() {
     std::uint64_t seen = 0;
-    return counters_.exchange(unused_counter, seen, 0).map([](bool) {});
+    return counters_.exchange(unused_counter, seen, 0).transform([](bool) {});
 }
 
 Result<void> Segment::seal() {
@@ -294,7 +294,7 @@ void Segment::append(const RecordHeader& header) {
     end_ = position_after(header, end_);
 }
 
-tl::unexpected<Error> Segment::damaged(std::uint64_t slot, std::uint64_t offset, std::string_view why) const {
+std::unexpected<Error> Segment::damaged(std::uint64_t slot, std::uint64_t offset, std::string_view why) const {
     auto cause = fmt::format("the record of round {} (.anel/journal/{}, slot {}, byte {}) cannot be read back: {}",
                              header_.base_round + slot, header_.number, slot, offset, why);
     if (slot <= final_slots_.value_or(durable())) {

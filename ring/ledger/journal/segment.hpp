@@ -154,7 +154,7 @@ public:
     void append(const RecordHeader& header);
     /// Returns the error for an unreadable record: `ledger_damaged` if the record is known to have been durable, and
     /// `sync_failed` otherwise.
-    [[nodiscard]] tl::unexpected<Error> damaged(std::uint64_t slot, std::uint64_t offset, std::string_view why) const;
+    [[nodiscard]] std::unexpected<Error> damaged(std::uint64_t slot, std::uint64_t offset, std::string_view why) const;
 
 private:
     Segment() = default;

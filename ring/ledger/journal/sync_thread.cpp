@@ -81,7 +81,7 @@ Result<void> SyncThread::wait_durable(SegmentNumber segment, Round round) {
         asked_.notify_all();
     }
     changed_.wait(lock, [&] { return error_ || stop_ || durable->has_value(); });
-    if (error_) return tl::unexpected<Error>{*error_};
+    if (error_) return std::unexpected<Error>{*error_};
     if (!*durable)
         return failure(ErrorCode::sync_failed, "the ledger was closed before the last round was synced to disk");
     if (**durable < round) return epoch_must_end("round {} is not known to be durable", round.value);
@@ -91,7 +91,7 @@ Result<void> SyncThread::wait_durable(SegmentNumber segment, Round round) {
 Result<void> SyncThread::check() {
     if (!failed_.load(std::memory_order_relaxed)) return {};
     const std::scoped_lock guard{mutex_};
-    return tl::unexpected<Error>{*error_};
+    return std::unexpected<Error>{*error_};
 }
 
 void SyncThread::fail(const Error& error) {
@@ -103,7 +103,7 @@ void SyncThread::fail(const Error& error) {
         requests_.clear();
     }
     changed_.notify_all();
-    callback_(tl::unexpected<Error>{error});
+    callback_(std::unexpected<Error>{error});
 }
 
 void SyncThread::run() {

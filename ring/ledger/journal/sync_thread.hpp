@@ -25,7 +25,7 @@ namespace anel {
 
 /// Called with the last durable round, or with a fatal error. It may run on the sync thread, on the checkpoint thread,
 /// or inside SyncThread::request().
-using DurableCallback = std::function<void(tl::expected<Round, Error>)>;
+using DurableCallback = std::function<void(std::expected<Round, Error>)>;
 /// Receives the duration of each segment sync. It runs on the syncing thread, and is never called concurrently.
 using SyncTookCallback = std::function<void(std::chrono::microseconds)>;
 

@@ -37,7 +37,7 @@ Result<void> LedgerView::unless_superseded(const Segment& segment, Result<void> 
     return check;
 }
 
-tl::unexpected<Error> missing_segment(const Folders& folders, SegmentNumber number) {
+std::unexpected<Error> missing_segment(const Folders& folders, SegmentNumber number) {
     return ledger_damaged(fmt::format("{}/.anel/journal/{} is missing, and is still needed for recovery",
                                       folders.path.string(), number.value),
                           hints::put_back(folders.path));

@@ -46,7 +46,7 @@ struct UntrimmedJournal {
 [[nodiscard]] Result<UntrimmedJournal> find_untrimmed_journal(const LedgerView& view);
 
 /// Returns the error to report when a segment is missing but still needed.
-[[nodiscard]] tl::unexpected<Error> missing_segment(const Folders& folders, SegmentNumber number);
+[[nodiscard]] std::unexpected<Error> missing_segment(const Folders& folders, SegmentNumber number);
 
 /// Iterates over the segments, oldest first. A segment's final round count is stored in its successor, so the successor
 /// is opened before the segment is returned.

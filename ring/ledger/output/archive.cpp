@@ -121,7 +121,7 @@ Result<void> ArchiveReader::unpack_piece(const File& handle) {
         const auto got = handle.read(writable_bytes_of(input_), in_file_);
         if (!got) {
             restart({});
-            return tl::unexpected{got.error()};
+            return std::unexpected{got.error()};
         }
         ZSTD_inBuffer in{input_.data(), *got, 0};
         const std::size_t left = ZSTD_decompressStream(context_.get(), &out, &in);

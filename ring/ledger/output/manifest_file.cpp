@@ -200,7 +200,7 @@ Result<std::vector<OutputFile>> intact_manifest_entries(const Folder& anel) {
 
 std::uint64_t first_manifest_entry(std::uint64_t oldest) { return chunk_of(std::max(oldest - 1, first_chunk)); }
 
-tl::unexpected<Error> manifest_is_cut(const std::filesystem::path& folder) {
+std::unexpected<Error> manifest_is_cut(const std::filesystem::path& folder) {
     return ledger_damaged(fmt::format("{}/.anel/manifest.* was removed or shortened", folder.string()),
                           hints::salvage(folder));
 }

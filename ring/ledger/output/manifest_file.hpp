@@ -98,7 +98,7 @@ struct ManifestRange {
 [[nodiscard]] std::uint64_t first_manifest_entry(std::uint64_t oldest);
 
 /// Returns the error to report when the manifest has lost entries.
-[[nodiscard]] tl::unexpected<Error> manifest_is_cut(const std::filesystem::path& folder);
+[[nodiscard]] std::unexpected<Error> manifest_is_cut(const std::filesystem::path& folder);
 
 /// Writes and syncs a file's entry. All nodes derive it from the same segment header, so they write identical bytes.
 [[nodiscard]] Result<void> write_manifest_entry(const Folder& anel, const OutputFile& file);

@@ -230,7 +230,7 @@ Result<std::uint64_t> OutputWriter::checked_size(std::uint64_t bytes) const {
 }
 
 Result<void> OutputWriter::check(std::uint64_t bytes) const {
-    return checked_size(bytes).map([](std::uint64_t) {});
+    return checked_size(bytes).transform([](std::uint64_t) {});
 }
 
 void OutputWriter::take(OutputWriter other) {

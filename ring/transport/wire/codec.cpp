@@ -9,7 +9,7 @@ namespace {
 using wire::Reader;
 using wire::Writer;
 
-tl::unexpected<Error> malformed(const char* text) { return failure(ErrorCode::malformed, text); }
+std::unexpected<Error> malformed(const char* text) { return failure(ErrorCode::malformed, text); }
 
 /// Writes [version, kind, address..., fields...]. The address identifies the sender and recipient, and is present only
 /// in the core's control messages.

@@ -110,8 +110,16 @@ class Installed(unittest.TestCase):
         version = run(self.prefix / "bin" / "aneld", "--version").split()[1]
         self.assertEqual(run("pkg-config", "--modversion", "anel", env=environment).strip(), version)
         flags = run("pkg-config", "--cflags", "--libs", "anel", env=environment).split()
-        run("g++", "-std=c++20", "-Wall", "-Wextra", "-Werror", EXAMPLE / "push.cpp", "-o", folder / "push", *flags)
+        run("g++", "-std=c++23", "-Wall", "-Wextra", "-Werror", EXAMPLE / "push.cpp", "-o", folder / "push", *flags)
         self.works(folder / "push")
+
+    def test_a_cpp20_program_is_told_to_use_cpp23_without_a_flood_of_errors(self):
+        for name in "client", "producer", "reader":
+            done = subprocess.run(["g++", "-std=c++20", "-fsyntax-only", "-I", self.prefix / "include", "-xc++", "-"],
+                                  input=f"#include <anel/{name}.hpp>\n", capture_output=True, text=True, check=False)
+            errors = [line for line in done.stderr.splitlines() if "error: " in line]
+            self.assertRegex(errors[0], "#error .*compile with -std=c[+][+]23")
+            self.assertEqual(len(errors), 2, done.stderr)  # the second one only stops the compiler
 
     def test_the_static_library_can_be_linked_into_a_shared_library(self):
         folder = self.in_a_folder("shared")

@@ -45,7 +45,7 @@ void store(Client& client, std::string_view text) {
 
 int main(int argc, char** argv) {
     if (argc != 3) return 2;
-    const auto forget = [](const std::string&) { return tl::expected<void, std::string>{}; };
+    const auto forget = [](const std::string&) { return std::expected<void, std::string>{}; };
     const Options shop{.nodes = {argv[1]}, .client_id = "shop"};
     auto client = Client::open(shop).value();
     auto producer = Producer::open({.nodes = shop.nodes, .client_id = "rows"}, {.save_state = forget}).value();

@@ -28,7 +28,7 @@ def build(folder):
                    check=True, capture_output=True)
     found = dict(os.environ, PKG_CONFIG_PATH=str(next(folder.rglob("anel.pc")).parent))
     flags = subprocess.check_output(["pkg-config", "--cflags", "--libs", "anel", "sqlite3"], env=found, text=True)
-    subprocess.run(["g++", "-std=c++20", "-Wall", "-Wextra", "-Werror", EXAMPLE / "send_rows.cpp", "-o", folder / "rows",
+    subprocess.run(["g++", "-std=c++23", "-Wall", "-Wextra", "-Werror", EXAMPLE / "send_rows.cpp", "-o", folder / "rows",
                     *flags.split()], check=True)
     return [folder / "rows"]
 

@@ -88,7 +88,7 @@ check_library() {
     [ -s "$stage/library/usr/share/doc/libanel-dev/copyright" ] || fail "libanel-dev has no copyright file"
     [ -z "$(dpkg-deb -c "$library" | cat - "$stage/list" | sed -n '/^-/s,.* \./,/,p' | sort | uniq -d)" ] || fail "the packages overlap"
     read -ra flags < <(PKG_CONFIG_PATH=$stage/library/usr/lib/pkgconfig pkg-config --cflags --libs anel)
-    g++ -std=c++20 "$root/client/example/push.cpp" -o "$stage/push" "${flags[@]}" || fail "the example does not build with libanel-dev"
+    g++ -std=c++23 "$root/client/example/push.cpp" -o "$stage/push" "${flags[@]}" || fail "the example does not build with libanel-dev"
 }
 
 (cd "$build" && cpack -B "$stage/cpack") >"$stage/cpack.log" 2>&1 || { cat "$stage/cpack.log"; fail "cpack"; }

@@ -75,7 +75,7 @@ Reader::Outcome Reader::read_some(Station& station, FolderReader& folder) {
     const Before before{.was_empty = cluster_.judge.newest() == Round{},
                         .was_recovered = station.folder->is_recovered()};
     const auto looked = folder.refresh();
-    const auto batch = looked ? folder.read(cursor_, world_.random.between(1, 3000)) : tl::unexpected{looked.error()};
+    const auto batch = looked ? folder.read(cursor_, world_.random.between(1, 3000)) : std::unexpected{looked.error()};
     cluster_.kernel.check_alive();
     const bool is_disturbed = was_closed || closings != station.closings;
     if (!batch) {

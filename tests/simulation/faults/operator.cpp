@@ -79,7 +79,7 @@ void Operator::prune() {
     run_retention("prune", [this](const std::string& folder) {
         const bool is_of_node_0 = world_.any_node().value == 0;
         const PruneOptions options{.now_us = world_.true_wall_us() + (is_of_node_0 ? world_.plan.wrong_clock_us : 0)};
-        return anel::prune(folder, options).map([](const PruneReport&) {});
+        return anel::prune(folder, options).transform([](const PruneReport&) {});
     });
 }
 
@@ -88,7 +88,7 @@ void Operator::compress() {
         Backoff backoff;
         const auto report = ANEL_TRY(compress_rotated(folder, backoff));
         if (!report.archived.empty()) world_.strike(Fault::archived);
-        if (!report.failed.empty()) return tl::unexpected{report.failed.begin()->second};
+        if (!report.failed.empty()) return std::unexpected{report.failed.begin()->second};
         return {};
     });
 }

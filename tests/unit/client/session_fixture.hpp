@@ -19,9 +19,9 @@ struct SentPush {
     std::vector<std::string> payloads;
 };
 
-inline tl::expected<Ordinal, Refused> push(Session& session, Timestamp timestamp, std::string_view payload,
-                                           bool is_prompt = false) {
-    if (auto refused = session.refusal(payload)) return tl::unexpected{std::move(*refused)};
+inline std::expected<Ordinal, Refused> push(Session& session, Timestamp timestamp, std::string_view payload,
+                                            bool is_prompt = false) {
+    if (auto refused = session.refusal(payload)) return std::unexpected{std::move(*refused)};
     return session.add(timestamp, payload, is_prompt);
 }
 

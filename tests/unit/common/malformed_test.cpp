@@ -15,7 +15,7 @@ namespace {
 constexpr limits::ClientLimits defaults;
 
 /// A frame of its own on the heap, so that a sanitizer sees the first byte read too far.
-tl::expected<ClientRequest, BadRequest> decode(std::string_view frame, const limits::ClientLimits& limits = defaults) {
+std::expected<ClientRequest, BadRequest> decode(std::string_view frame, const limits::ClientLimits& limits = defaults) {
     const auto bytes = std::make_unique<std::byte[]>(frame.size());
     std::memcpy(bytes.get(), frame.data(), frame.size());
     auto request = decode_request({bytes.get(), frame.size()}, limits);

@@ -212,7 +212,7 @@ BOOST_AUTO_TEST_CASE(no_checkpoint_is_published_after_a_failed_sync_of_the_outpu
     const TestFolder folder;
     auto options = options_for(folder);
     std::atomic<int> errors{0};
-    options.durable = [&](const tl::expected<Round, Error>& round) { errors += round ? 0 : 1; };
+    options.durable = [&](const std::expected<Round, Error>& round) { errors += round ? 0 : 1; };
     auto ledger = must_open(options);
     auto segment = must_grant(*ledger, 0).segment;
     segment = fill(*ledger, segment, 1, 2);
@@ -249,7 +249,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_fails_if_its_last_record_was_edited) {
     const TestFolder folder;
     auto options = options_for(folder);
     std::optional<Error> error;
-    options.durable = [&](const tl::expected<Round, Error>& round) {
+    options.durable = [&](const std::expected<Round, Error>& round) {
         if (!round) error = round.error();
     };
     auto ledger = must_open(options);

@@ -55,7 +55,7 @@ private:
     }
     bool open() {
         auto options = options_of(fixture_);
-        options.durable = [this](const tl::expected<Round, Error>& round) {
+        options.durable = [this](const std::expected<Round, Error>& round) {
             if (round) {
                 fixture_.disk.report_durable(round->value);
             } else {

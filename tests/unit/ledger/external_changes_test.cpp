@@ -172,7 +172,7 @@ BOOST_AUTO_TEST_CASE(an_edit_of_the_output_is_detected_at_the_next_checkpoint) {
             const TestFolder folder;
             auto options = options_for(folder);
             std::string why;
-            options.durable = [&](const tl::expected<Round, Error>& durable) {
+            options.durable = [&](const std::expected<Round, Error>& durable) {
                 if (!durable) why = durable.error().message();
             };
             auto ledger = must_open(options);
@@ -224,7 +224,7 @@ BOOST_AUTO_TEST_CASE(a_running_node_detects_that_its_checkpoint_folder_was_moved
             make_ledger(folder);
             auto options = options_for(folder);
             std::optional<Error> error;
-            options.durable = [&](const tl::expected<Round, Error>& durable) {
+            options.durable = [&](const std::expected<Round, Error>& durable) {
                 if (!durable) error = durable.error();
             };
             auto ledger = must_open(options);

@@ -193,7 +193,7 @@ BOOST_AUTO_TEST_CASE(a_sync_reports_that_rounds_are_durable) {
     const TestFolder folder;
     auto options = options_for(folder);
     std::atomic<std::uint64_t> heard{0};
-    options.durable = [&](const tl::expected<Round, Error>& round) { heard = round->value; };
+    options.durable = [&](const std::expected<Round, Error>& round) { heard = round->value; };
     auto ledger = must_open(options);
     const auto grant = must_grant(*ledger, 0);
     must_append(*ledger, grant.segment, make_round(1));
@@ -243,7 +243,7 @@ BOOST_AUTO_TEST_CASE(a_small_round_is_synced_on_the_calling_thread_if_the_disk_i
     Disk disk;
     std::atomic<std::uint64_t> heard{0};
     auto options = options_for(folder);
-    options.durable = [&](const tl::expected<Round, Error>& round) { heard = round->value; };
+    options.durable = [&](const std::expected<Round, Error>& round) { heard = round->value; };
     auto ledger = must_open(options);
     const auto segment = must_grant(*ledger, 0).segment;
     std::uint64_t rounds = 0;
@@ -286,7 +286,7 @@ BOOST_AUTO_TEST_CASE(a_failed_sync_is_reported_once_and_never_retried) {
     auto options = options_for(folder);
     std::atomic<int> errors{0};
     std::atomic<int> rounds{0};
-    options.durable = [&](const tl::expected<Round, Error>& round) { ++(round ? rounds : errors); };
+    options.durable = [&](const std::expected<Round, Error>& round) { ++(round ? rounds : errors); };
     auto ledger = must_open(options);
     const auto grant = must_grant(*ledger, 0);
     must_append(*ledger, grant.segment, make_round(1));

@@ -71,7 +71,7 @@ BOOST_AUTO_TEST_CASE(a_read_error_is_never_mistaken_for_the_end_of_the_records) 
                     BOOST_TEST(history.tip.round.value == 3U);
                     return (*ledger)->grant({1});
                 })
-                              : tl::unexpected<Error>{ledger.error()};
+                              : std::unexpected<Error>{ledger.error()};
             }();
             auto ledger = must_open(on(folder, 'B'));
             BOOST_TEST(ledger->read({0})->tip.round.value == 3U);

@@ -255,7 +255,7 @@ BOOST_AUTO_TEST_CASE(a_holder_that_pauses_during_a_rotation_never_replaces_a_new
     int calls = 0;
     const auto rotate = [](FileLedger& ledger, SegmentNumber segment) -> Result<void> {
         auto next = ledger.rotate(segment, {1}, 1);
-        return next ? Result<void>{} : tl::unexpected<Error>{next.error()};
+        return next ? Result<void>{} : std::unexpected<Error>{next.error()};
     };
     while (true) {
         BOOST_TEST_CONTEXT("asleep in front of call " << calls) {

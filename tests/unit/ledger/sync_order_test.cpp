@@ -67,7 +67,7 @@ std::uint64_t durable_after(const std::function<void(FileLedger&, SegmentNumber)
         if (syncs_records(call) && is_first.exchange(false)) meanwhile(*other, segment);
     })};
     auto options = options_for(folder);
-    options.durable = [&](const tl::expected<Round, Error>&) { told = true; };
+    options.durable = [&](const std::expected<Round, Error>&) { told = true; };
     auto slow = must_open(options);
     slow->sync(segment, {1}, false);
     testing::wait_until([&] { return told.load(); });

@@ -26,7 +26,7 @@ struct Machine {
     [[nodiscard]] Result<void> start(std::optional<BootId> boot = {}) {
         auto copy = LocalReplica::open(
             {.folder = folder.path(), .id = id, .checkpoint_rounds = 20, .sync_took = {}, .boot = boot});
-        if (!copy) return tl::unexpected{copy.error()};
+        if (!copy) return std::unexpected{copy.error()};
         auto own = std::make_unique<MemoryLog>(*server);
         log = own.get();
         auto opened = LogLedger::open(std::move(own), std::move(*copy), start_of_log,
@@ -38,7 +38,7 @@ struct Machine {
                                                has_failed = true;
                                            },
                                        .verification_ttl = verification_ttl});
-        if (!opened) return tl::unexpected{opened.error()};
+        if (!opened) return std::unexpected{opened.error()};
         ledger = std::move(*opened);
         return {};
     }

@@ -45,7 +45,7 @@ struct SignerFixture {
         return signer;
     }
     std::string refusal() {
-        return Signer::open(folder.path(), key).map([](auto&&) {}).error().message();
+        return Signer::open(folder.path(), key).transform([](auto&&) {}).error().message();
     }
     [[nodiscard]] std::vector<Head> heads() const {
         std::vector<Head> all;

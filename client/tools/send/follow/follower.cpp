@@ -254,7 +254,7 @@ private:
         auto& reader = file.search.reader;
         if (!reader)
             reader = files_.text_of(file)
-                         .map([](LineReader text) { return std::optional{std::move(text)}; })
+                         .transform([](LineReader text) { return std::optional{std::move(text)}; })
                          .value_or(std::nullopt);
         if (reader) reader->limit_to(std::min(file.text_bytes, entry(file.key).closed.bytes));
         const auto has_more = reader ? reader->pass_bytes(reader->position().bytes + turn_bytes) : Result<bool>{false};

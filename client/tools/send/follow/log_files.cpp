@@ -210,7 +210,7 @@ Result<bool> LogFiles::open(FollowedFile& file) {
     // On error, close the file so that the next attempt starts from scratch. If it stayed open, `text_bytes` would be
     // unset and the file would look empty.
     if (!examined) close(file);
-    return examined.map([] { return true; });
+    return examined.transform([] { return true; });
 }
 
 /// Closes the least recently written file. Files that are being read, or that we would be unable to reopen, stay open.
@@ -297,7 +297,7 @@ Result<void> LogFiles::handle_change(FollowedFile& file) {
     if (!file.reader) {
         // An unsupported compression format is reported later, during the file's turn.
         const auto archive = UnpackedInput::of_archive(file.handle, file.name());
-        if (!archive && archive.error().code != ErrorCode::unsupported) return tl::unexpected{archive.error()};
+        if (!archive && archive.error().code != ErrorCode::unsupported) return std::unexpected{archive.error()};
         const bool is_archive = archive && *archive != nullptr;
         if (is_archive != entry.is_archive && !entry.has_position()) {
             state_.files.change(file.key).is_archive = is_archive;

@@ -80,7 +80,7 @@ bool is_older(const LogFile& one, const LogFile& other) {
 void LogListing::add_error(const std::filesystem::path& folder, int error_number) {
     if (error_number == 0 || means_absent(error_number)) return;
     const auto where = folder.empty() ? "." : folder.string();
-    errors.emplace(where, io_failure("list " + where, error_number).value());
+    errors.emplace(where, io_failure("list " + where, error_number).error());
 }
 
 bool LogListing::may_hide(std::filesystem::path path) const {

@@ -53,7 +53,7 @@ Finding free_space_of(const std::string& folder, const Folders& folders, const S
     // Try an actual allocation, because the user's disk quota may be exhausted even if the disk has free space.
     if (const auto tried = try_free_space(folders.data, free_bytes_min);
         !tried && tried.error().error_number == EDQUOT) {
-        return {Level::fail, "space", folder, explain(folders, {}, EDQUOT).value().message()};
+        return {Level::fail, "space", folder, explain(folders, {}, EDQUOT).error().message()};
     }
     const std::uint64_t bytes = volume->free_bytes;
     const auto free = fmt::format("{} MiB free", bytes / mib);

@@ -89,7 +89,7 @@ std::optional<client::Key> key_in(const std::filesystem::path& data) {
 
 Result<StatusAccess> status_access(const std::filesystem::path& data, const std::string& key_file) {
     if (key_file.empty()) return StatusAccess{data};
-    return client::read_key(key_file).map([&](client::Key key) { return StatusAccess{data, std::move(key)}; });
+    return client::read_key(key_file).transform([&](client::Key key) { return StatusAccess{data, std::move(key)}; });
 }
 
 std::vector<NodeAnswer> ask_all(const std::vector<std::string>& addresses, int timeout_ms, const StatusAccess& access,

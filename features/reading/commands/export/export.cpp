@@ -261,12 +261,12 @@ private:
         };
     }
 
-    [[nodiscard]] tl::unexpected<ReadError> with_resume_hint(ReadError error, std::uint64_t file) const {
+    [[nodiscard]] std::unexpected<ReadError> with_resume_hint(ReadError error, std::uint64_t file) const {
         if (error.fault == ReadFault::removed || error.fault == ReadFault::damaged) {
             error.text += fmt::format(". To continue without {}, create an empty file {}", rotated_name(file),
                                       target_.path_of(file).string());
         }
-        return tl::unexpected{std::move(error)};
+        return std::unexpected{std::move(error)};
     }
 
     const ExportFlags& flags_;

@@ -23,7 +23,7 @@ constexpr std::uint64_t update_bytes_max = 64 * chunk_bytes;
 /// Save the state after about this many bytes, to limit how much must be compared again after a restart.
 constexpr std::uint64_t unsaved_bytes_max = 4 * chunk_bytes;
 
-tl::unexpected<Error> refuse_target(const std::filesystem::path& target, std::string_view why) {
+std::unexpected<Error> refuse_target(const std::filesystem::path& target, std::string_view why) {
     return failure(ErrorCode::bad_configuration, fmt::format("{}: {}", target.string(), why));
 }
 
@@ -115,7 +115,7 @@ ReadResult<bool> Mirror::update() {
 ReadResult<bool> Mirror::has_same_history() {
     if (!state_ || state_->file > reader_.manifest().back().number) return false;
     const auto checked = reader_.read(state_->cursor, 0);
-    if (!checked && !is_final(checked.error().fault)) return tl::unexpected{checked.error()};
+    if (!checked && !is_final(checked.error().fault)) return std::unexpected{checked.error()};
     return checked.has_value();
 }
 
@@ -194,7 +194,7 @@ Result<Mirror::Copied> Mirror::copy_files(std::uint64_t end) {
         // any time.
         const auto before = *state_;
         state_ = {before.cursor, std::max(before.file + 1, oldest_), 0};
-        ANEL_TRY(save().map_error([&](Error error) { return state_ = before, error; }));
+        ANEL_TRY(save().transform_error([&](Error error) { return state_ = before, error; }));
     }
 }
 

@@ -15,7 +15,7 @@ namespace {
 
 constexpr auto in_use = "another reader is using it";
 
-tl::unexpected<Error> refuse_cursor_file(const std::filesystem::path& path, std::string_view why) {
+std::unexpected<Error> refuse_cursor_file(const std::filesystem::path& path, std::string_view why) {
     return failure(ErrorCode::bad_configuration, fmt::format("--cursor-file {}: {}", path.string(), why));
 }
 

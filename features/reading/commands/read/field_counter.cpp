@@ -10,7 +10,7 @@ namespace anel::command {
 
 ReadResult<void> FieldCounter::add(const Match& match) {
     const auto& message = match.message;
-    if (!fields_.read(match.round, message)) return tl::unexpected{not_messages(match.round)};
+    if (!fields_.read(match.round, message)) return std::unexpected{not_messages(match.round)};
     bool has_value = false;
     const auto add_to = [&](ValueCount& count) {
         has_value = true;

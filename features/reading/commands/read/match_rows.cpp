@@ -38,7 +38,7 @@ ReadResult<void> MatchRows::append(std::string& rows, const Match& match) {
     const bool is_decoded = short_rows_   ? short_rows_->append(rows, match.round, match.message)
                             : field_rows_ ? field_rows_->append(rows, match.round, match.message)
                                           : writer_.append(rows, match.round, match.message);
-    if (!is_decoded) return tl::unexpected{not_messages(match.round)};
+    if (!is_decoded) return std::unexpected{not_messages(match.round)};
     if (field_rows_) escape_for_terminal(rows, begin);
     if (format_ != RowFormat::nul || rows.find('\0', begin) == rows.size() - 1) return {};
     rows.resize(begin);

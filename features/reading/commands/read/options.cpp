@@ -54,7 +54,7 @@ struct ReadFlags {
 };
 
 template <class... Args>
-tl::unexpected<Error> misuse(fmt::format_string<Args...> text, Args&&... args) {
+std::unexpected<Error> misuse(fmt::format_string<Args...> text, Args&&... args) {
     return failure(ErrorCode::bad_configuration, fmt::format(text, std::forward<Args>(args)...));
 }
 

@@ -36,7 +36,7 @@ MatchContext::Print Printer::context_printer() {
     return [this](const RoundText& round, LedgerId ledger) -> ReadResult<void> {
         MessageParser parser{round};
         while (const auto* message = parser.next()) ANEL_TRY(format_.append(rows_, {round, *message, ledger}));
-        if (!parser.is_whole()) return tl::unexpected{not_messages(round)};
+        if (!parser.is_whole()) return std::unexpected{not_messages(round)};
         ANEL_TRY(write_rows());
         is_cut_ = must_stop();
         return write({});

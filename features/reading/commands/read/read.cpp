@@ -226,7 +226,7 @@ private:
             quota_.take(1);
             if (quota_.messages_left() == 0) return {};
         }
-        if (!parser.is_whole()) return tl::unexpected{not_messages(round)};
+        if (!parser.is_whole()) return std::unexpected{not_messages(round)};
         examined_ = {ledger, round.last(), round.hash};
         return {};
     }

@@ -15,13 +15,13 @@ inline constexpr std::chrono::milliseconds read_slice{200};
 inline constexpr auto stopped_text = "stopped before the end of the output";
 
 [[nodiscard]] inline bool must_stop() { return signalled() || has_lost_reader(); }
-[[nodiscard]] inline tl::unexpected<ReadError> stopped() {
+[[nodiscard]] inline std::unexpected<ReadError> stopped() {
     return read_failure(ReadFault::shutting_down, stopped_text);
 }
 [[nodiscard]] inline bool is_stop(const ReadError& error) { return error.fault == ReadFault::shutting_down; }
 
 /// Returns the error for output that is incomplete. Unlike a stop, this is never a normal end of `anel watch`.
-[[nodiscard]] inline tl::unexpected<ReadError> output_cut_off() {
+[[nodiscard]] inline std::unexpected<ReadError> output_cut_off() {
     if (has_lost_reader()) return stopped();
     return read_failure(ReadFault::unreadable, signalled() ? stopped_text : "cannot write to standard output");
 }
