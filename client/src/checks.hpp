@@ -10,9 +10,9 @@
 namespace anel::client {
 
 /// Parses "host:port" or "[v6]:port". Fails with `bad_configuration` if the address is invalid.
-[[nodiscard]] Result<Endpoint> parse_address(const std::string& text);
+Result<Endpoint> parse_address(const std::string& text);
 /// Fails with `bad_configuration` if an option is invalid.
-[[nodiscard]] Result<void> check(const Options& options);
+Result<void> check(const Options& options);
 
 [[nodiscard]] inline std::unexpected<Error> bad_option(std::string cause, Hint hint = {}) {
     return failure(ErrorCode::bad_configuration, std::move(cause), std::move(hint));

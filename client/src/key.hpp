@@ -17,7 +17,7 @@ struct Key {
 
 /// Reads a key file created by `anel key new`.
 /// Fails with `bad_configuration` if the file is unreadable or invalid, or libzmq was built without CURVE.
-[[nodiscard]] Result<Key> read_key(const std::filesystem::path& file);
+Result<Key> read_key(const std::filesystem::path& file);
 
 /// Returns a client id that this key is allowed to use. If the key allows a prefix, the id gets a random suffix that
 /// makes it unique.

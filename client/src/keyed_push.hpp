@@ -10,8 +10,7 @@ namespace anel::client {
 /// outcome under one ordinal (see Session::add_keyed); it is Refused with `idempotency_conflict` if the key has another fingerprint.
 /// @param payloads  at least one
 /// @return the ordinal, or `too_large`, `would_block`, or the error that stopped the client
-[[nodiscard]] std::expected<Ordinal, Refused> post_keyed(Client& client, const IdempotencyKey& key,
-                                                         std::span<const std::string_view> payloads,
-                                                         Timestamp timestamp);
+std::expected<Ordinal, Refused> post_keyed(Client& client, const IdempotencyKey& key,
+                                           std::span<const std::string_view> payloads, Timestamp timestamp);
 
 }  // namespace anel::client

@@ -32,6 +32,6 @@ struct ProducerState {
 /// prefix), and a CRC-32 of the preceding text. Future formats must also start with the version and end with the CRC.
 [[nodiscard]] std::string to_text(const ProducerState& state);
 /// Fails with `state_damaged` or `state_newer`. An empty string is the initial state.
-[[nodiscard]] std::expected<ProducerState, ClientError> parse_producer_state(std::string_view text);
+std::expected<ProducerState, ClientError> parse_producer_state(std::string_view text);
 
 }  // namespace anel::client

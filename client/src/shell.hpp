@@ -27,7 +27,7 @@ public:
     /// Fails with `bad_configuration` for an invalid option or key, or with `io_failed` if the system has run out of
     /// threads or descriptors.
     /// @param claim  only set by a Producer
-    [[nodiscard]] static Result<ProcessLocal<Shell>> start(Options options, const std::optional<Claim>& claim = {});
+    static Result<ProcessLocal<Shell>> start(Options options, const std::optional<Claim>& claim = {});
     Shell(Options options, std::optional<Key> key, const std::optional<Claim>& claim);
     /// Unless close() was called, waits for the pending acks, and warns of messages that have none.
     ~Shell();

@@ -15,8 +15,7 @@ namespace anel::command {
 
 /// Fails with `bad_configuration` if the port would let somebody write who cannot write to the ring directly.
 /// @param bind  a numeric host, `*` or `localhost`
-[[nodiscard]] inline Result<void> check_lends_nothing(const std::string& bind, const std::string& key_file,
-                                                      const char* hint) {
+inline Result<void> check_lends_nothing(const std::string& bind, const std::string& key_file, const char* hint) {
     if (listens_on_network(bind)) {
         return failure(ErrorCode::bad_configuration,
                        fmt::format("a port on {} would let anybody on the network write", bind), hint);

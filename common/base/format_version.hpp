@@ -42,7 +42,7 @@ struct TextFormat {
 
     /// Consumes the first line of `text`, and returns whether it matches this format. Fails with `unsupported` if the
     /// version is newer.
-    [[nodiscard]] Result<bool> take_first_line(std::string_view& text, std::string_view what) const {
+    Result<bool> take_first_line(std::string_view& text, std::string_view what) const {
         auto line = take_until('\n', text);
         if (take_until(' ', line) != "anel" || take_until(' ', line) != name) return false;
         const auto found = parse_number(line).value_or(0);

@@ -66,7 +66,7 @@ enum class Request { run, help };
 /// Fails with `bad_configuration`.
 /// @return `help` if -h or --help is present, in which case nothing is stored. An error identifies the invalid
 ///     argument.
-[[nodiscard]] Result<Request> parse_arguments(std::span<const Option> options, std::span<const std::string> arguments);
+Result<Request> parse_arguments(std::span<const Option> options, std::span<const std::string> arguments);
 
 /// The error for an invalid argument, for example "invalid --batch-messages 0: must be at least 1". Text is quoted.
 /// @param expected  completes the phrase "must be"

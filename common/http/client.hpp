@@ -22,8 +22,8 @@ public:
     /// Performs a blocking GET request. Thread-safe. Fails with `unreachable`, whose message does not include the
     /// server's name.
     /// @param timeout  covers everything except the DNS lookup
-    [[nodiscard]] Result<HttpResponse> get(HttpScheme scheme, const Endpoint& server, std::string_view path,
-                                           std::chrono::microseconds timeout);
+    Result<HttpResponse> get(HttpScheme scheme, const Endpoint& server, std::string_view path,
+                             std::chrono::microseconds timeout);
 
 private:
     class Authorities;

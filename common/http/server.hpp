@@ -63,9 +63,8 @@ class HttpServer {
 public:
     /// Fails with `address_in_use`, or with `bad_configuration` if an address or the certificate is unusable.
     /// @param hosts  the addresses to listen on, numeric or `*`
-    [[nodiscard]] static Result<std::unique_ptr<HttpServer>> listen(const std::vector<std::string>& hosts,
-                                                                    std::uint16_t port, HttpOptions options,
-                                                                    HttpRouter router);
+    static Result<std::unique_ptr<HttpServer>> listen(const std::vector<std::string>& hosts, std::uint16_t port,
+                                                      HttpOptions options, HttpRouter router);
     /// Every HttpExchange must be destroyed first.
     virtual ~HttpServer() = default;
 

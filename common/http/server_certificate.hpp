@@ -9,7 +9,7 @@ namespace anel::web {
 class ServerCertificate {
 public:
     /// Loads the two PEM files, which may be the same file. Fails with `bad_configuration`.
-    [[nodiscard]] static Result<ServerCertificate> load(const std::string& chain_file, const std::string& key_file);
+    static Result<ServerCertificate> load(const std::string& chain_file, const std::string& key_file);
 
     /// Returns the context for a new connection. If the files have become unusable, logs a warning and keeps the last
     /// good pair, because a renewal does not replace both files atomically.
@@ -18,7 +18,7 @@ public:
 private:
     ServerCertificate(const std::string& chain_file, const std::string& key_file)
         : chain_{chain_file}, key_{key_file} {}
-    [[nodiscard]] Result<void> reload();
+    Result<void> reload();
 
     ReloadedFile chain_;
     ReloadedFile key_;

@@ -20,6 +20,6 @@ namespace anel {
 
 /// An optional program calls this first. Gives the process the name of `caller` again, as `ps` and `pkill` see it.
 /// Fails with `bad_configuration` if the caller has another version or commit. Does nothing if a user ran the program.
-[[nodiscard]] Result<void> accept_caller(const char* caller, const std::string& name, const std::string& version);
+Result<void> accept_caller(const char* caller, const std::string& name, const std::string& version);
 
 }  // namespace anel

@@ -11,6 +11,6 @@ namespace anel {
 
 /// Returns the user who created the peer's socket, or nullopt if the peer has closed it or is not in our network
 /// namespace. Fails with `io_failed` if the kernel cannot be asked; see sock_diag(7).
-[[nodiscard]] Result<std::optional<uid_t>> peer_owner(int connection);
+Result<std::optional<uid_t>> peer_owner(int connection);
 
 }  // namespace anel

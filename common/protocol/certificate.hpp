@@ -34,12 +34,12 @@ struct Certificate {
 
 /// Parses the contents of a key file. Syntax errors include the line number.
 /// Fails with `malformed`.
-[[nodiscard]] Result<Certificate> parse_certificate(std::string_view text);
+Result<Certificate> parse_certificate(std::string_view text);
 /// Reads and parses a key file. Errors include the file name.
 /// Fails with `io_failed` if the file is unreadable, or with `malformed`.
-[[nodiscard]] Result<Certificate> read_certificate(const std::filesystem::path& file);
+Result<Certificate> read_certificate(const std::filesystem::path& file);
 /// Like parse_certificate(), but errors include the name of the file that the text is from.
-[[nodiscard]] Result<Certificate> parse_key_file(std::string_view text, const std::filesystem::path& file);
+Result<Certificate> parse_key_file(std::string_view text, const std::filesystem::path& file);
 /// Serializes a certificate. Metadata values must not contain quotes or newlines.
 [[nodiscard]] std::string text_of(const Certificate& certificate);
 
@@ -60,6 +60,6 @@ struct ClientRights {
 /// be NAME or start with "NAME/".
 /// Fails with `malformed` if one of the values is invalid.
 /// @param name  the client's name, which is also the name of its key file
-[[nodiscard]] Result<ClientRights> rights_of(const Certificate& certificate, std::string_view name);
+Result<ClientRights> rights_of(const Certificate& certificate, std::string_view name);
 
 }  // namespace anel

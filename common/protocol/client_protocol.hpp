@@ -128,8 +128,7 @@ struct BadRequest {
 
 /// Decodes a client's frame, and validates its version, kind, field types and sizes. Trailing bytes are an error. This
 /// function never throws, and never allocates memory based on an untrusted length.
-[[nodiscard]] std::expected<ClientRequest, BadRequest> decode_request(BytesView frame,
-                                                                      const limits::ClientLimits& limits);
+std::expected<ClientRequest, BadRequest> decode_request(BytesView frame, const limits::ClientLimits& limits);
 
 /// Decodes a frame that a node has already validated. The messages inside a push are checked later, by
 /// MessageReader::try_next().
@@ -275,6 +274,6 @@ using ClientReply = std::variant<Welcome, Ack, Busy, Reject, ByeReply, TextOk, T
 [[nodiscard]] Bytes encode(const ClientReply& reply);
 /// Decodes a msgpack reply. Returns nullopt for an unknown kind of reply, which the client must ignore.
 /// Fails with `malformed`, or with `unsupported` for an unknown protocol version or reject code.
-[[nodiscard]] Result<std::optional<ClientReply>> decode_reply(BytesView frame);
+Result<std::optional<ClientReply>> decode_reply(BytesView frame);
 
 }  // namespace anel

@@ -37,6 +37,6 @@ struct SocketAddress {
 [[nodiscard]] bool is_ipv6(const std::string& numeric_host);
 /// Resolves a host name to a numeric address, preferring IPv4. May block for several seconds.
 /// Fails with `io_failed` if the name cannot be resolved.
-[[nodiscard]] Result<std::string> resolve_host(const std::string& host);
+Result<std::string> resolve_host(const std::string& host);
 
 }  // namespace anel

@@ -64,18 +64,18 @@ using FeedRequest = std::variant<Search, FeedRead, CommitCursor, FeedSearch>;
 using FeedAnswer = std::variant<Bounds, ReadBatch, CommittedCursor, ReadError, Matches>;
 
 /// Fails with `malformed` if nodes do not accept this filter. The error never quotes a pattern.
-[[nodiscard]] Result<void> check_filter_limits(const FilterOptions& filter);
+Result<void> check_filter_limits(const FilterOptions& filter);
 
 [[nodiscard]] Bytes encode(const FeedRequest& request);
 [[nodiscard]] Bytes encode(const FeedAnswer& answer);
 /// Encodes the answer to a FeedRead. If the form needs decoded messages and a round cannot be parsed, only the rounds
 /// before it are encoded. Fails with `damaged` if the very first round cannot be parsed.
-[[nodiscard]] ReadResult<Bytes> encode_batch(ReadBatch batch, BatchForm form);
+ReadResult<Bytes> encode_batch(ReadBatch batch, BatchForm form);
 /// Decodes and strictly validates a request. Never throws. The error message is meant to be sent back to the reader.
 /// Fails with `malformed`, or with `unsupported` for another protocol version.
-[[nodiscard]] Result<FeedRequest> decode_feed_request(BytesView frame);
+Result<FeedRequest> decode_feed_request(BytesView frame);
 /// Decodes a response, and validates its structure but not its content. A batch's text points into the frame.
 /// Fails like decode_feed_request().
-[[nodiscard]] Result<FeedAnswer> decode_feed_answer(BytesView frame);
+Result<FeedAnswer> decode_feed_answer(BytesView frame);
 
 }  // namespace anel

@@ -10,6 +10,6 @@ namespace anel {
 /// Reads and validates the fields that follow the cursor.
 /// Fails with `malformed`.
 /// @param fields  9, 11 with `follow` and `rows`, or 12 with `where`
-[[nodiscard]] Result<FeedSearch> read_search(FieldReader& reader, const Cursor& cursor, std::size_t fields);
+Result<FeedSearch> read_search(FieldReader& reader, const Cursor& cursor, std::size_t fields);
 
 }  // namespace anel

@@ -23,7 +23,7 @@ struct TextOptions {
 }
 
 /// Fails with `malformed`, and a text for the sender.
-[[nodiscard]] inline Result<TextOptions> parse_text_options(std::string_view frame) {
+inline Result<TextOptions> parse_text_options(std::string_view frame) {
     const auto bad = [](const char* text) { return failure(ErrorCode::malformed, text); };
     const auto is_control = [](unsigned char byte) { return byte < ' ' || byte == 0x7f; };
     TextOptions options;

@@ -19,9 +19,9 @@ enum class RingField { sequence, time, day, client, sender };
 // These fail with `malformed`. The error never quotes the input.
 
 /// Accepts the fields of the ring and of events.
-[[nodiscard]] Result<void> check_field(std::string_view field);
-[[nodiscard]] Result<void> check_event_field(std::string_view field);
+Result<void> check_field(std::string_view field);
+Result<void> check_event_field(std::string_view field);
 /// Parses FIELD=VALUE.
-[[nodiscard]] Result<void> add_condition(FieldConditions& conditions, std::string_view text);
+Result<void> add_condition(FieldConditions& conditions, std::string_view text);
 
 }  // namespace anel

@@ -23,7 +23,7 @@
 namespace anel {
 
 /// Fails with `bad_configuration` if the name is not valid for a reader.
-[[nodiscard]] Result<void> check_reader_name(std::string_view name);
+Result<void> check_reader_name(std::string_view name);
 
 /// Decides whose position counts if a reader and its name disagree.
 enum class Truth {
@@ -48,14 +48,14 @@ public:
     [[nodiscard]] std::optional<Cursor> start() const { return truth_ == Truth::name ? committed_ : std::nullopt; }
 
     /// Fetches the committed cursor, unless that has already been done. Returns false on timeout.
-    [[nodiscard]] ReadResult<bool> fetch(std::chrono::milliseconds wait);
+    ReadResult<bool> fetch(std::chrono::milliseconds wait);
     /// Marks all messages up to `done` as processed. The first call registers the reader if necessary. If the reader is
     /// later deleted, further calls fail with `name_refused`.
     /// @return false on timeout. Retry after a timeout or a temporary error.
-    [[nodiscard]] ReadResult<bool> commit_cursor(const Cursor& done, std::chrono::milliseconds wait);
+    ReadResult<bool> commit_cursor(const Cursor& done, std::chrono::milliseconds wait);
     /// A non-blocking commit for use in a read loop. It commits at most five times per second, and only returns
     /// permanent errors. Call it on every iteration, even if no messages arrived.
-    [[nodiscard]] ReadResult<void> commit_if_due(const Cursor& done, Instant now);
+    ReadResult<void> commit_if_due(const Cursor& done, Instant now);
     /// Returns the latest temporary error from commit_if_due(), or an empty string.
     [[nodiscard]] const std::string& last_error() const { return last_error_; }
 
@@ -63,7 +63,7 @@ private:
     [[nodiscard]] bool must_rewind_to(const Cursor& done) const {
         return truth_ == Truth::reader && committed_ && committed_->sequence > done.sequence;
     }
-    [[nodiscard]] ReadResult<bool> ask(const CommitCursor& request, std::chrono::milliseconds wait);
+    ReadResult<bool> ask(const CommitCursor& request, std::chrono::milliseconds wait);
 
     MessageSource& source_;
     std::string name_;

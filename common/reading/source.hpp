@@ -133,8 +133,7 @@ using ReadResult = std::expected<T, ReadError>;
 /// Returns the error to report when MessageParser cannot parse a round.
 [[nodiscard]] ReadError not_messages(const RoundText& round);
 /// Calls `each(message)` for the messages of a round. Fails with not_messages() if the text contains anything else.
-[[nodiscard]] ReadResult<void> for_each_message(const RoundText& round, const auto& each,
-                                                Erased erased = Erased::skip) {
+ReadResult<void> for_each_message(const RoundText& round, const auto& each, Erased erased = Erased::skip) {
     MessageParser parser{round, erased};
     while (const auto* message = parser.next()) each(*message);
     if (!parser.is_whole()) return std::unexpected{not_messages(round)};
@@ -150,18 +149,17 @@ public:
     MessageSource& operator=(const MessageSource&) = delete;
     virtual ~MessageSource() = default;
 
-    [[nodiscard]] virtual ReadResult<std::optional<Bounds>> find(const Search& search,
-                                                                 std::chrono::milliseconds wait) = 0;
+    virtual ReadResult<std::optional<Bounds>> find(const Search& search, std::chrono::milliseconds wait) = 0;
     /// Verifies the cursor, and returns roughly `bytes` of the durable messages after it (at least one message). If
     /// none are available, waits for one and may return an empty batch. If `bytes` is 0, only verifies the cursor and
     /// fills in its missing fields.
     /// Also fails with `other_ledger` or `other_history` if the cursor does not fit, or with `removed`.
-    [[nodiscard]] virtual ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
-                                                                    std::chrono::milliseconds wait) = 0;
+    virtual ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
+                                                      std::chrono::milliseconds wait) = 0;
     /// Moves a named reader's committed cursor and returns it. A pending read() is not affected.
     /// Also fails with `name_refused`, or with `other_ledger` or `other_history` if the cursor does not fit.
-    [[nodiscard]] virtual ReadResult<std::optional<CommittedCursor>> commit_cursor(const CommitCursor& request,
-                                                                                   std::chrono::milliseconds wait) = 0;
+    virtual ReadResult<std::optional<CommittedCursor>> commit_cursor(const CommitCursor& request,
+                                                                     std::chrono::milliseconds wait) = 0;
 };
 
 }  // namespace anel

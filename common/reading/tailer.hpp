@@ -40,10 +40,10 @@ public:
     Tailer(MessageSource& source, const Selection& selection) : source_{source}, selection_{selection} {}
 
     /// Finds and verifies the starting cursor. Returns false on timeout. next() calls this automatically.
-    [[nodiscard]] ReadResult<bool> start(std::chrono::milliseconds wait);
+    ReadResult<bool> start(std::chrono::milliseconds wait);
     /// Returns the next messages, or an empty span on timeout. They are valid until the next call. The cursor does not
     /// move on error.
-    [[nodiscard]] ReadResult<std::span<const RoundText>> next(std::chrono::milliseconds wait);
+    ReadResult<std::span<const RoundText>> next(std::chrono::milliseconds wait);
     /// Continues at this message, after next() has reported that those before it cannot be read.
     void skip_to(Sequence resume) { cursor_ = {cursor_.ledger, {resume.value - 1}, 0}; }
     /// Returns true once all selected messages have been returned.
@@ -58,11 +58,11 @@ public:
     [[nodiscard]] bool has_caught_up() const { return has_caught_up_; }
 
 private:
-    [[nodiscard]] ReadResult<bool> find_start(std::chrono::milliseconds wait);
+    ReadResult<bool> find_start(std::chrono::milliseconds wait);
     /// If the error shows that the ledger has inherited the cursor, starts again there, and returns true.
     bool start_again_if_inherited(const ReadError& error, Cursor cursor);
     /// Verifies the cursor with the source and makes it the starting position. Returns false on timeout.
-    [[nodiscard]] ReadResult<bool> check(const Cursor& cursor, std::chrono::milliseconds wait);
+    ReadResult<bool> check(const Cursor& cursor, std::chrono::milliseconds wait);
     void seek_in(const Bounds& bounds);
     /// Advances the cursor past a batch, and keeps the rounds that match the selection.
     void take(const ReadBatch& batch);

@@ -38,6 +38,6 @@ private:
 /// Returns the error for an input that Utf16Decoder cannot convert.
 [[nodiscard]] std::unexpected<Error> invalid_utf16(std::string_view name);
 /// Converts a whole input that has a byte order mark of UTF-16, and returns any other as it is. Fails with `malformed`.
-[[nodiscard]] Result<std::string> as_utf8(std::string bytes, std::string_view name);
+Result<std::string> as_utf8(std::string bytes, std::string_view name);
 
 }  // namespace anel

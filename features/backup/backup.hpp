@@ -29,8 +29,8 @@ struct BackupReport {
 
 /// Copies all decided rounds into `target`, which must be new or empty. If this is interrupted, call it again.
 /// Use restore() before starting a ring from the backup. Fails like update_backup(), but reports damaged text instead.
-[[nodiscard]] Result<BackupReport> backup(const std::filesystem::path& folder, const std::filesystem::path& target,
-                                          const Progress& progress = no_progress);
+Result<BackupReport> backup(const std::filesystem::path& folder, const std::filesystem::path& target,
+                            const Progress& progress = no_progress);
 
 /// Adds all newly durable rounds to the backup in `target`, or creates a backup if `target` is new or empty. The backup
 /// stays restorable throughout, and keeps files that retention has deleted from `folder` (docs/internals/decisions/0062). New
@@ -42,9 +42,8 @@ struct BackupReport {
 /// Also fails like open_to_read() for either folder, or with `try_again` if the source was just replaced, or is a
 /// replica that is behind the backup.
 /// @param hold  if set, it follows the backup. The caller finishes it
-[[nodiscard]] Result<BackupReport> update_backup(const std::filesystem::path& folder,
-                                                 const std::filesystem::path& target,
-                                                 const Progress& progress = no_progress, bool verifies = false,
-                                                 BackupHold* hold = nullptr);
+Result<BackupReport> update_backup(const std::filesystem::path& folder, const std::filesystem::path& target,
+                                   const Progress& progress = no_progress, bool verifies = false,
+                                   BackupHold* hold = nullptr);
 
 }  // namespace anel

@@ -19,17 +19,17 @@ namespace anel {
 [[nodiscard]] bool is_ledger_name(const std::string& name);
 
 /// Durably creates the folder, unless it exists. Fails with `folder_unusable` or `sync_failed`.
-[[nodiscard]] Result<void> create_target(const std::filesystem::path& path, mode_t mode);
+Result<void> create_target(const std::filesystem::path& path, mode_t mode);
 
 /// Marks the folder as unfinished, so that no node starts on it. Fails with `folder_unusable` if it is in use, or has
 /// anything that could be lost.
 /// Also fails with `disk_full`, `io_failed` or `sync_failed`.
 /// @param owner  the marker's text, by which a command recognizes its own earlier attempt
 /// @return the marker, which stays locked as long as it is open
-[[nodiscard]] Result<File> claim_target(const Folders& target, std::string_view owner);
+Result<File> claim_target(const Folders& target, std::string_view owner);
 
 /// Deletes the partial copy in a claimed folder, but keeps the marker and all unrelated files.
 /// Fails with `io_failed` or `sync_failed`.
-[[nodiscard]] Result<void> clear_target(const Folders& target);
+Result<void> clear_target(const Folders& target);
 
 }  // namespace anel

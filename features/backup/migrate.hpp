@@ -27,8 +27,7 @@ struct MigrationReport {
 /// target is not empty. Fails with `modified_externally` if a copy does not pass verification.
 /// Also fails with `disk_full`, `io_failed` or `sync_failed`, or like open_to_read() or repair().
 /// @param targets  must not be empty
-[[nodiscard]] Result<MigrationReport> migrate(const std::filesystem::path& folder,
-                                              const std::vector<std::filesystem::path>& targets,
-                                              const Progress& progress = no_progress);
+Result<MigrationReport> migrate(const std::filesystem::path& folder, const std::vector<std::filesystem::path>& targets,
+                                const Progress& progress = no_progress);
 
 }  // namespace anel

@@ -40,6 +40,6 @@ struct RestoreReport : RepairReport {
 /// fail with `disk_full`, `io_failed` or `sync_failed`.
 /// Also fails with `unsupported` for another format version, or with `bad_configuration` if the size limit would leave
 /// out messages that a named reader has yet to process.
-[[nodiscard]] Result<RestoreReport> restore(const RestoreOptions& options);
+Result<RestoreReport> restore(const RestoreOptions& options);
 
 }  // namespace anel

@@ -24,10 +24,10 @@ struct TextSizes {
 };
 
 /// Uses only names and sizes, so it also works if the ledger is damaged.
-[[nodiscard]] Result<TextSizes> measure_text(const Folders& backup);
+Result<TextSizes> measure_text(const Folders& backup);
 
 /// Fails with `bad_configuration` if a named reader has yet to process a message in the files up to `left_out`.
-[[nodiscard]] Result<void> check_all_read(const Folders& backup, const TextSizes& sizes, std::uint64_t left_out);
+Result<void> check_all_read(const Folders& backup, const TextSizes& sizes, std::uint64_t left_out);
 
 /// Rewords a `disk_full` error, and suggests a limit that fits in the emptied `folder`.
 [[nodiscard]] Error does_not_fit(const Folders& backup, const TextSizes& sizes, const Folders& folder,

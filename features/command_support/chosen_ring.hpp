@@ -28,10 +28,10 @@ struct ChosenRing {
 /// determined, or like enter_data_folder().
 /// @param list  the value of `--nodes`, which defaults to ANEL_NODES
 /// @param folder  the folder on the command line, or empty
-[[nodiscard]] Result<ChosenRing> choose_ring(const std::string& list, const std::string& folder = {});
+Result<ChosenRing> choose_ring(const std::string& list, const std::string& folder = {});
 
 /// The FindNodes of the commands that have no folder argument. Fails like choose_ring().
-[[nodiscard]] Result<client::Options> find_nodes(const std::string& list);
+Result<client::Options> find_nodes(const std::string& list);
 
 /// The FindFolder of those commands. For listed nodes, that is the default folder, but only if one of them runs on it.
 [[nodiscard]] std::string find_folder(const client::Options& ring);

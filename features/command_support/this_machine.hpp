@@ -25,9 +25,9 @@ inline constexpr auto default_folder_help = "default: ANEL_DATA, shared_data, th
 /// Like default_data_folder(), for commands that adopt output.txt. Fails with `bad_configuration` if the
 /// folder was guessed and has no ledger, because the file may belong to another program.
 /// Fails with `folder_unusable` or `io_failed` if the guessed folder cannot be opened or listed.
-[[nodiscard]] Result<std::string> default_folder_to_change();
+Result<std::string> default_folder_to_change();
 /// Returns a guessed folder, or fails like default_folder_to_change().
-[[nodiscard]] Result<std::string> check_is_of_ring(std::string folder);
+Result<std::string> check_is_of_ring(std::string folder);
 
 /// Returns the environment that systemd gives each node of the Debian package. The result is empty if the package is
 /// not installed.

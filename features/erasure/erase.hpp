@@ -22,18 +22,16 @@ struct EraseOptions {
 
 /// Notes the erasure in `.anel/erasing`, and carries it out. The caller must hold lock_out_rewrites().
 /// @return the number of files that have any of its messages
-[[nodiscard]] ReadResult<std::size_t> erase_in_folder(const Folders& folders, const Erasure& erasure,
-                                                      const EraseOptions& options);
+ReadResult<std::size_t> erase_in_folder(const Folders& folders, const Erasure& erasure, const EraseOptions& options);
 
 /// Erases messages that are already erased in the folder. It first updates a backup that is incremental, or whose
 /// journal or output.txt has one of them, because those cannot be rewritten.
-[[nodiscard]] ReadResult<void> erase_in_backup(const std::filesystem::path& folder, const std::filesystem::path& backup,
-                                               const SequenceSet& sequences, const EraseOptions& options);
+ReadResult<void> erase_in_backup(const std::filesystem::path& folder, const std::filesystem::path& backup,
+                                 const SequenceSet& sequences, const EraseOptions& options);
 
 /// Waits until no update is running, and returns the backup with its lock.
-[[nodiscard]] ReadResult<Folders> lock_backup(const std::filesystem::path& backup, LockKind kind,
-                                              std::chrono::milliseconds timeout);
+ReadResult<Folders> lock_backup(const std::filesystem::path& backup, LockKind kind, std::chrono::milliseconds timeout);
 /// Returns the listed messages that are in the journal or in output.txt.
-[[nodiscard]] Result<SequenceSet> listed_at_end(const std::filesystem::path& folder, const SequenceSet& listed);
+Result<SequenceSet> listed_at_end(const std::filesystem::path& folder, const SequenceSet& listed);
 
 }  // namespace anel

@@ -13,20 +13,20 @@ namespace anel {
 class JournalHold {
 public:
     /// Opens every file of the journal and every spare.
-    [[nodiscard]] static Result<JournalHold> take(const Folders& folders);
+    static Result<JournalHold> take(const Folders& folders);
 
     /// Whether the ring still writes to a held file, so that it has to rotate.
-    [[nodiscard]] Result<bool> has_newest_segment() const;
+    Result<bool> has_newest_segment() const;
     /// Durably deletes the held files that the ring no longer needs, and the copies of old output blocks. Returns the
     /// path of a file that has to be waited for, or an empty string once there is none.
-    [[nodiscard]] Result<std::string> release();
+    Result<std::string> release();
 
 private:
     explicit JournalHold(Folders folders) : folders_{std::move(folders)} {}
     /// Returns the names of the held files in this subfolder of `.anel`.
-    [[nodiscard]] Result<std::vector<std::string>> held_in(const Folder& folder) const;
-    [[nodiscard]] Result<void> remove_spares() const;
-    [[nodiscard]] Result<std::string> remove_last_blocks() const;
+    Result<std::vector<std::string>> held_in(const Folder& folder) const;
+    Result<void> remove_spares() const;
+    Result<std::string> remove_last_blocks() const;
 
     Folders folders_;
     std::map<std::uint64_t, File> held_;  ///< by inode

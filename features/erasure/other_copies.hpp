@@ -13,11 +13,11 @@ namespace anel {
 /// Looks in the data folder for what repairs have set aside, and for other files that are named like output.
 /// Fails with `io_failed`.
 /// @param reader  must have been refreshed
-[[nodiscard]] Result<std::vector<std::string>> find_copies_aside(const FolderReader& reader, const SequenceSet& erased);
+Result<std::vector<std::string>> find_copies_aside(const FolderReader& reader, const SequenceSet& erased);
 
 /// Looks into each incremental backup that has a hold on the folder. Fails like list_readers().
-[[nodiscard]] Result<std::vector<std::string>> find_backups_with(const Folders& folders, const SequenceSet& erased,
-                                                                 const ErasureSelection& selection,
-                                                                 std::chrono::milliseconds timeout);
+Result<std::vector<std::string>> find_backups_with(const Folders& folders, const SequenceSet& erased,
+                                                   const ErasureSelection& selection,
+                                                   std::chrono::milliseconds timeout);
 
 }  // namespace anel

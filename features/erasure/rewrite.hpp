@@ -13,7 +13,7 @@ namespace anel {
 /// compression may be running, or frozen. The messages must have left the journal.
 /// Fails like FolderReader::refresh(), or with `unreadable` if a file is damaged or cannot be replaced.
 /// @return the number of files that have any of the messages
-[[nodiscard]] ReadResult<std::size_t> erase_in_files(const std::filesystem::path& folder, const SequenceSet& sequences,
-                                                     const Progress& progress);
+ReadResult<std::size_t> erase_in_files(const std::filesystem::path& folder, const SequenceSet& sequences,
+                                       const Progress& progress);
 
 }  // namespace anel

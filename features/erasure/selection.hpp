@@ -24,7 +24,7 @@ struct Selected {
 };
 
 /// Skips deleted files and accepted losses. Fails like FolderReader::read() if any other message cannot be read.
-[[nodiscard]] ReadResult<Selected> select_to_erase(const std::filesystem::path& folder,
-                                                   const ErasureSelection& selection, const Progress& progress);
+ReadResult<Selected> select_to_erase(const std::filesystem::path& folder, const ErasureSelection& selection,
+                                     const Progress& progress);
 
 }  // namespace anel

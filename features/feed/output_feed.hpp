@@ -52,7 +52,7 @@ struct FeedOptions {
 class OutputFeed {
 public:
     /// Fails with `address_in_use` if the port is taken, or with `bad_configuration` for any other socket error.
-    [[nodiscard]] static Result<std::unique_ptr<OutputFeed>> start(zmq::context_t& context, const FeedOptions& options);
+    static Result<std::unique_ptr<OutputFeed>> start(zmq::context_t& context, const FeedOptions& options);
     /// Updates the set of authorized client keys. Thread-safe.
     virtual void set_client_keys(const ClientKeys& keys) = 0;
     /// Rejects all waiting readers, so that they fail over to another node immediately.

@@ -40,21 +40,21 @@ inline constexpr const char* no_client_keys_warning =
 
 /// Opens a data folder and its `.anel`. Fails with `folder_unusable` if `.anel` is missing.
 /// Also fails like open_folder_to_read() or check_folder_version().
-[[nodiscard]] Result<Folders> open_key_folders(const std::filesystem::path& data);
+Result<Folders> open_key_folders(const std::filesystem::path& data);
 
 /// Like read_certificate(), for a file in the data folder or a mounted secret. Never blocks on a pipe.
 /// Also fails with `malformed`.
-[[nodiscard]] Result<Certificate> read_stored_certificate(const std::filesystem::path& file);
+Result<Certificate> read_stored_certificate(const std::filesystem::path& file);
 
 /// Creates a file durably. Other users can read it only if its name ends in ".key". Returns false if it already exists.
-[[nodiscard]] Result<bool> write_key_file(const Folder& folder, const std::string& name, std::string_view text);
+Result<bool> write_key_file(const Folder& folder, const std::string& name, std::string_view text);
 /// Like write_key_file(), but leaves it to the caller to give the file its final name.
-[[nodiscard]] Result<NewFile> new_key_file(const Folder& folder, const std::string& name, std::string_view text);
+Result<NewFile> new_key_file(const Folder& folder, const std::string& name, std::string_view text);
 /// Returns an empty string if the file does not exist.
-[[nodiscard]] Result<std::string> read_key_file(const Folder& folder, const std::string& name);
+Result<std::string> read_key_file(const Folder& folder, const std::string& name);
 
 /// Returns the sorted names of a folder's `.key` files, without the extension.
-[[nodiscard]] Result<std::vector<std::string>> key_names_in(const Folder& folder);
+Result<std::vector<std::string>> key_names_in(const Folder& folder);
 
 /// Returns the hint for a damaged key file. A backup is suggested only for the ring's own key, which admits nobody. A
 /// backup's copy of a client's key may have been revoked, or may grant rights that were taken away.
@@ -66,11 +66,11 @@ inline constexpr const char* no_client_keys_warning =
 /// Returns the key pair that all nodes of a ring present to clients. If there is none yet, it is created. If
 /// several processes create one concurrently, all get the same pair.
 /// Also fails with `malformed` if the file is invalid or has no secret key, or like new_key_pair().
-[[nodiscard]] Result<Certificate> server_certificate(const Folders& folders);
+Result<Certificate> server_certificate(const Folders& folders);
 
 /// Returns the status key pair, and creates it on first use.
 /// Also fails with `malformed` if the file is invalid, or like new_key_pair().
-[[nodiscard]] Result<Certificate> status_certificate(const Folders& folders);
+Result<Certificate> status_certificate(const Folders& folders);
 /// Reads the status key for use by a client, with the ring's public key as `server`. Returns nullopt if there is no
 /// ledger, the ring has no keys, or no node has run since the first key was created.
 [[nodiscard]] std::optional<Certificate> read_status_certificate(const std::filesystem::path& data);
@@ -78,15 +78,15 @@ inline constexpr const char* no_client_keys_warning =
 /// Reads a token, and creates it on first use.
 /// Also fails like open_key_folders(). If the token is unusable, it fails with `bad_configuration` for a mounted
 /// secret, and with `malformed` for a file in the data folder.
-[[nodiscard]] Result<std::string> http_token(const std::filesystem::path& data, const HttpTokenFile& file);
+Result<std::string> http_token(const std::filesystem::path& data, const HttpTokenFile& file);
 
 /// Whether clients need a key. This is true as long as `.anel/clients` exists, even if it is empty, because deleting
 /// the last key file must not open the ring to everyone.
-[[nodiscard]] Result<bool> keys_are_needed(const Folders& folders);
+Result<bool> keys_are_needed(const Folders& folders);
 /// Disables authentication by removing `.anel/clients`, which must be empty.
-[[nodiscard]] Result<void> disable_auth(const Folders& folders);
+Result<void> disable_auth(const Folders& folders);
 /// Returns the sorted names of the clients in `.anel/clients`.
-[[nodiscard]] Result<std::vector<std::string>> clients_with_keys(const Folders& folders);
+Result<std::vector<std::string>> clients_with_keys(const Folders& folders);
 struct ClientFile {
     std::string name;  ///< the client's name
     std::filesystem::path path;
@@ -96,17 +96,17 @@ struct ClientFile {
 };
 /// Reads the client key files, followed by the mounted secrets. If several contain the same key, only the first is
 /// used.
-[[nodiscard]] Result<std::vector<ClientFile>> client_files(const Folders& folders);
+Result<std::vector<ClientFile>> client_files(const Folders& folders);
 /// Reads only the mounted secrets.
-[[nodiscard]] Result<std::vector<ClientFile>> secret_client_files();
+Result<std::vector<ClientFile>> secret_client_files();
 /// Returns false if a client with this name already exists.
 /// Also fails like make_folder().
-[[nodiscard]] Result<bool> add_key(const Folders& folders, const std::string& name, const Certificate& certificate);
+Result<bool> add_key(const Folders& folders, const std::string& name, const Certificate& certificate);
 /// Returns false if there is no client with this name.
-[[nodiscard]] Result<bool> revoke_key(const Folders& folders, const std::string& name);
+Result<bool> revoke_key(const Folders& folders, const std::string& name);
 
 /// Copies all keys into another `.anel` that has no keys yet.
 /// Also fails like make_folder().
-[[nodiscard]] Result<void> copy_keys(const Folders& from, const Folders& to);
+Result<void> copy_keys(const Folders& from, const Folders& to);
 
 }  // namespace anel

@@ -72,7 +72,7 @@ struct SharedKeys {
 /// docs/internals/disk-format.md describes the format.
 [[nodiscard]] std::string to_text(const SharedKeys& keys);
 /// Fails with `malformed`, and reports the line number.
-[[nodiscard]] Result<SharedKeys> parse_shared_keys(std::string_view text);
+Result<SharedKeys> parse_shared_keys(std::string_view text);
 
 /// Formats a node's warning, prefixed with its id.
 [[nodiscard]] std::string warning_of(const KeyHolder& holder);

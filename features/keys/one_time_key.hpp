@@ -22,7 +22,7 @@ class OneTimeKey {
 public:
     /// Returns nullopt if the folder has no ledger, or its ring requires no keys. Fails with `io_failed` or `disk_full`
     /// if the folder is not writable, or like read_stored_certificate().
-    [[nodiscard]] static Result<std::optional<OneTimeKey>> announce(const std::filesystem::path& data);
+    static Result<std::optional<OneTimeKey>> announce(const std::filesystem::path& data);
     OneTimeKey(OneTimeKey&&) = default;
     ~OneTimeKey();
 

@@ -21,12 +21,10 @@ public:
     /// @param handler  called on a worker thread, for one request at a time.
     /// @param refusals  must outlive the server.
     /// @param search  answers `/search/results`; null if there is no search view.
-    [[nodiscard]] static Result<std::unique_ptr<PageServer>> start(const std::vector<std::string>& hosts,
-                                                                   std::uint16_t port, std::string token,
-                                                                   RefusalLog& refusals, Handler handler,
-                                                                   LocalAccess local = LocalAccess::all,
-                                                                   SearchAccess access = {},
-                                                                   std::unique_ptr<SearchView> search = nullptr);
+    static Result<std::unique_ptr<PageServer>> start(const std::vector<std::string>& hosts, std::uint16_t port,
+                                                     std::string token, RefusalLog& refusals, Handler handler,
+                                                     LocalAccess local = LocalAccess::all, SearchAccess access = {},
+                                                     std::unique_ptr<SearchView> search = nullptr);
     /// Waits for the handler if it is running.
     ~PageServer() {
         if (server_) server_->stop();

@@ -19,7 +19,7 @@ struct PageQuery {
 };
 
 /// Parses the query of a URL. Fails with `malformed`, and a text for the person who is searching.
-[[nodiscard]] Result<PageQuery> parse_page_query(std::string_view query);
+Result<PageQuery> parse_page_query(std::string_view query);
 
 /// Runs one step of the search. Fails like FolderSearch::prepare() or FolderSearch::search(). The result has:
 ///
@@ -28,6 +28,6 @@ struct PageQuery {
 /// - `first`, `last`: the range of sequence numbers that the whole search covers;
 /// - `before` or `after`: the value for the next step. The search is complete once it reaches `first` or `last`;
 /// - `warnings`: the reasons why matches may be missing, by subject. Each replaces an earlier step's on that subject.
-[[nodiscard]] ReadResult<nlohmann::ordered_json> search_step(FolderSearch& folder, const PageQuery& query);
+ReadResult<nlohmann::ordered_json> search_step(FolderSearch& folder, const PageQuery& query);
 
 }  // namespace anel

@@ -23,7 +23,7 @@ public:
 
     /// Starts listening on the configured HTTP port. `refusals` must outlive the page.
     /// Fails like http_token() or HttpServer::listen().
-    [[nodiscard]] Result<void> start(RefusalLog& refusals, SearchViewOptions search);
+    Result<void> start(RefusalLog& refusals, SearchViewOptions search);
 
 private:
     [[nodiscard]] HttpResponse answer(std::string_view path, MessageText text);

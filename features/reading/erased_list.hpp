@@ -22,18 +22,18 @@ struct Erasure {
 };
 
 /// Returns an empty erasure if the file is missing. Also fails with `ledger_damaged` or `unsupported`.
-[[nodiscard]] Result<Erasure> read_erasure(const Folders& folders, const char* name);
+Result<Erasure> read_erasure(const Folders& folders, const char* name);
 /// Durably replaces the file, or deletes it if there are no sequences.
-[[nodiscard]] Result<void> write_erasure(const Folders& folders, const char* name, const Erasure& erasure);
-[[nodiscard]] inline Result<SequenceSet> read_erased(const Folders& folders) {
+Result<void> write_erasure(const Folders& folders, const char* name, const Erasure& erasure);
+inline Result<SequenceSet> read_erased(const Folders& folders) {
     return ANEL_TRY(read_erasure(folders, erased_list_name)).sequences;
 }
 
 /// Copies the list to a ledger that ends with this message. A damaged list is copied as it is.
-[[nodiscard]] Result<void> copy_erased(const Folders& from, const Folders& to, Sequence end);
+Result<void> copy_erased(const Folders& from, const Folders& to, Sequence end);
 
 /// Keeps erasures and healing apart for as long as the returned file is open. Otherwise, a healed copy could replace
 /// an erased file. Also fails with `folder_unusable` if another process has the lock.
-[[nodiscard]] Result<File> lock_out_rewrites(const Folders& folders);
+Result<File> lock_out_rewrites(const Folders& folders);
 
 }  // namespace anel

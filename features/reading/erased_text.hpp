@@ -23,23 +23,22 @@ struct ListedText {
 };
 /// Leaves out deleted files. Fails with `io_failed`.
 /// @param reader  must have been refreshed
-[[nodiscard]] Result<std::vector<ListedText>> locate_listed(FolderReader& reader, const SequenceSet& listed);
+Result<std::vector<ListedText>> locate_listed(FolderReader& reader, const SequenceSet& listed);
 
 /// One of the two names of a rotated file, which may both exist.
 class StoredText {
 public:
     /// Returns nullopt if there is no such file. Fails with `io_failed`.
     /// @param bytes  the size of its text
-    [[nodiscard]] static Result<std::optional<StoredText>> open(const Folder& data, const std::string& name,
-                                                                std::uint64_t bytes);
+    static Result<std::optional<StoredText>> open(const Folder& data, const std::string& name, std::uint64_t bytes);
     /// Fails like ArchiveReader::open().
-    [[nodiscard]] static Result<StoredText> of(const File& file, bool is_archive, std::uint64_t bytes);
+    static Result<StoredText> of(const File& file, bool is_archive, std::uint64_t bytes);
 
     [[nodiscard]] const File& file() const { return file_; }
     /// The function must not outlive this object.
     [[nodiscard]] ReadAt reader();
     /// Returns the listed messages that still have their text. Fails with `io_failed`.
-    [[nodiscard]] Result<SequenceSet> find_unerased(const ListedText& text, const SequenceSet& listed);
+    Result<SequenceSet> find_unerased(const ListedText& text, const SequenceSet& listed);
 
 private:
     File file_;
@@ -47,6 +46,6 @@ private:
 };
 
 /// Returns the listed messages that still have their text in any output file. Fails like locate_listed().
-[[nodiscard]] Result<SequenceSet> find_unerased(FolderReader& reader, const SequenceSet& listed);
+Result<SequenceSet> find_unerased(FolderReader& reader, const SequenceSet& listed);
 
 }  // namespace anel

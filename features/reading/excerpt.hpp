@@ -29,7 +29,7 @@ struct Excerpt {
 
 /// Returns nullopt if the folder is not an excerpt, or cannot be listed. Fails with `bad_configuration` if its files use
 /// the `classic` format.
-[[nodiscard]] Result<std::optional<Excerpt>> open_excerpt(const std::filesystem::path& folder);
+Result<std::optional<Excerpt>> open_excerpt(const std::filesystem::path& folder);
 
 /// Parses the start of a `jsonl` line. Returns the line as a round of one message without a hash, or nullopt if it is not
 /// a message. The time is 0 in a line of formats 1 to 4.
@@ -39,17 +39,17 @@ struct Excerpt {
 class ExcerptLines {
 public:
     /// Fails with `io_failed` if the file cannot be opened or is not a regular file.
-    [[nodiscard]] static Result<ExcerptLines> open(const Excerpt& excerpt, const std::string& name);
+    static Result<ExcerptLines> open(const Excerpt& excerpt, const std::string& name);
     /// Returns the next line with its line feed, or an empty view at the end of the file. Skips the lines of spaces that
     /// recovery leaves. The view is valid until the next call. Fails with `io_failed`, also for a damaged archive.
-    [[nodiscard]] Result<std::string_view> next();
+    Result<std::string_view> next();
     [[nodiscard]] const File& file() const { return file_; }
     /// Returns the offset in the file's text at which the last line ended.
     [[nodiscard]] std::uint64_t position() const { return offset_ - (text_.size() - used_); }
 
 private:
     /// Appends more text to `text_`. Returns false at the end of the file.
-    [[nodiscard]] Result<bool> fill();
+    Result<bool> fill();
 
     std::string name_;
     File file_;

@@ -22,23 +22,23 @@ public:
 
     /// A search by time reads all files.
     /// Also fails with `malformed` for a search by offset.
-    [[nodiscard]] ReadResult<std::optional<Bounds>> find(const Search& search, std::chrono::milliseconds wait) override;
+    ReadResult<std::optional<Bounds>> find(const Search& search, std::chrono::milliseconds wait) override;
     /// Also fails with `malformed` if the cursor has a ledger id or a hash, or with `removed` at a gap.
-    [[nodiscard]] ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
-                                                            std::chrono::milliseconds wait) override;
+    ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
+                                              std::chrono::milliseconds wait) override;
     /// Always fails with `name_refused`.
-    [[nodiscard]] ReadResult<std::optional<CommittedCursor>> commit_cursor(const CommitCursor& request,
-                                                                           std::chrono::milliseconds wait) override;
+    ReadResult<std::optional<CommittedCursor>> commit_cursor(const CommitCursor& request,
+                                                             std::chrono::milliseconds wait) override;
 
 private:
     /// Finds the first message of each file, and the last message of all, unless that was done before.
-    [[nodiscard]] ReadResult<void> survey();
+    ReadResult<void> survey();
     /// Moves to the first message of the file with this index in `excerpt_.names`.
-    [[nodiscard]] ReadResult<void> open_file(std::size_t file);
+    ReadResult<void> open_file(std::size_t file);
     /// Moves to the next message of the open file.
-    [[nodiscard]] ReadResult<void> advance();
+    ReadResult<void> advance();
     /// Moves to this message. Fails with `removed` if the excerpt does not have it.
-    [[nodiscard]] ReadResult<void> seek(Sequence wanted);
+    ReadResult<void> seek(Sequence wanted);
 
     Excerpt excerpt_;
     std::map<Sequence, std::size_t> files_;  ///< the indexes of the files that have messages, by their first sequence

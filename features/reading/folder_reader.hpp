@@ -42,18 +42,18 @@ public:
     /// Loads newly durable rounds. Most calls only read the segment's counters. The counters can lag, so the records
     /// are also scanned on the first call, once a second, and whenever message `needed` has not been found.
     /// Fails with `no_ledger` if the folder is missing or unusable, or with `unreadable` for any other error.
-    [[nodiscard]] ReadResult<void> refresh(Sequence needed = {});
+    ReadResult<void> refresh(Sequence needed = {});
     /// Calls refresh(), and returns the range of messages within the search's time and offset limits.
     /// Fails like refresh(), or with `malformed` if the offset is beyond the end of the output.
-    [[nodiscard]] ReadResult<Bounds> find(const Search& search);
+    ReadResult<Bounds> find(const Search& search);
     /// Like MessageSource::read(), but never waits, and returns only messages that were durable at the last refresh. A
     /// batch always ends at a round boundary, however large the round is.
     /// Fails like refresh(), with `other_ledger` or `other_history` if the cursor does not fit, or with `removed` or
     /// `damaged` if the next message cannot be read.
-    [[nodiscard]] ReadResult<ReadBatch> read(const Cursor& cursor, std::size_t bytes);
+    ReadResult<ReadBatch> read(const Cursor& cursor, std::size_t bytes);
     /// Refreshes and then behaves like MessageSource::commit_cursor(). This is the only call that writes to the folder.
     /// Fails with `malformed` for an invalid name, with `name_refused`, or like read().
-    [[nodiscard]] ReadResult<CommittedCursor> commit_cursor(const CommitCursor& request, const NameUser& user = {});
+    ReadResult<CommittedCursor> commit_cursor(const CommitCursor& request, const NameUser& user = {});
     /// Closes all files, so that deleted ones stop using disk space. The next call reopens the folder.
     void close() { rounds_.reset(); }
     /// Whether the ring may be running on another host or VM that shares this folder with us.
@@ -67,49 +67,49 @@ public:
     [[nodiscard]] ReadError ends_before(const Cursor& cursor) const;
     /// See DurableRounds::text_end().
     /// Fails like DurableRounds::text_end().
-    [[nodiscard]] Result<std::optional<std::uint64_t>> text_end() { return rounds_->text_end(); }
+    Result<std::optional<std::uint64_t>> text_end() { return rounds_->text_end(); }
     /// See DurableRounds::make_durable_here().
     /// Fails with `io_failed`.
-    [[nodiscard]] Result<void> make_durable_here() { return rounds_->make_durable_here(end()); }
+    Result<void> make_durable_here() { return rounds_->make_durable_here(end()); }
     [[nodiscard]] const Manifest& manifest() const { return rounds_->output().manifest(); }
     [[nodiscard]] const Folders& folders() const { return rounds_->ledger().folders; }
     /// Provides raw access to the output, without checksum verification.
     [[nodiscard]] const OutputReader& output() const { return rounds_->output(); }
     /// Returns the entry for the round that contains this durable message, or nullopt if it is missing from the index.
     /// Fails with `io_failed`.
-    [[nodiscard]] Result<std::optional<IndexEntry>> round_of(Sequence sequence);
+    Result<std::optional<IndexEntry>> round_of(Sequence sequence);
     /// Returns the last sequence number in a chunk of roughly `bytes` bytes. The chunk starts with the round that
     /// contains message `first`. A chunk consists of whole rounds from one file.
     /// Fails with `io_failed`.
-    [[nodiscard]] Result<Sequence> end_of_chunk(Sequence first, std::uint64_t bytes);
+    Result<Sequence> end_of_chunk(Sequence first, std::uint64_t bytes);
     /// Returns the first round whose sequence number or timestamp is not ordered as round_lookup.hpp expects, if any.
     /// Fails with `io_failed`.
-    [[nodiscard]] Result<std::optional<Round>> first_round_out_of_order();
+    Result<std::optional<Round>> first_round_out_of_order();
 
 private:
     /// Like refresh(), but scans the records right away if the counters may lag.
-    [[nodiscard]] ReadResult<void> refresh_fully();
-    [[nodiscard]] ReadResult<ReadBatch> read_after(const Cursor& cursor, std::size_t bytes);
+    ReadResult<void> refresh_fully();
+    ReadResult<ReadBatch> read_after(const Cursor& cursor, std::size_t bytes);
     /// Checks that the ledger contains the cursor. Returns the cursor with its ledger id and, if known, its hash filled
     /// in.
-    [[nodiscard]] ReadResult<Cursor> check(const Cursor& cursor);
+    ReadResult<Cursor> check(const Cursor& cursor);
     /// Like check(), but ignores the ledger id.
-    [[nodiscard]] ReadResult<Cursor> check_history(const Cursor& cursor);
+    ReadResult<Cursor> check_history(const Cursor& cursor);
     /// Returns the error for a cursor with another ledger id. See ReadError::is_inherited().
     [[nodiscard]] ReadError other_ledger(const Cursor& cursor);
     [[nodiscard]] ReadError other_history(std::string_view what) const;
     /// Returns the first message that has not been deleted on purpose.
-    [[nodiscard]] Result<Sequence> oldest() const;
+    Result<Sequence> oldest() const;
     [[nodiscard]] const OutputFile& file_of(Sequence sequence) const { return manifest().with_sequence(sequence); }
     /// Loads rounds into `loaded_`, starting at `first`, until it has read `bytes` or reaches a damaged round.
-    [[nodiscard]] Result<void> load(const IndexEntry& first, std::size_t bytes);
+    Result<void> load(const IndexEntry& first, std::size_t bytes);
     /// Returns an error that describes the run of unreadable messages starting at `sequence`.
-    [[nodiscard]] ReadResult<ReadBatch> explain(Sequence sequence, const std::optional<IndexEntry>& entry);
-    [[nodiscard]] Result<Sequence> next_readable(Sequence after);
+    ReadResult<ReadBatch> explain(Sequence sequence, const std::optional<IndexEntry>& entry);
+    Result<Sequence> next_readable(Sequence after);
     /// Returns the first message that starts at or after this output offset.
-    [[nodiscard]] Result<Sequence> find_by_offset(std::uint64_t offset);
+    Result<Sequence> find_by_offset(std::uint64_t offset);
     /// Returns Bounds::count.
-    [[nodiscard]] Result<std::optional<std::uint64_t>> count_without_reading(const Search& search);
+    Result<std::optional<std::uint64_t>> count_without_reading(const Search& search);
 
     KnownLedger known_;
     ReadLevel read_level_;

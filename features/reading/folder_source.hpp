@@ -11,18 +11,17 @@ class FolderSource final : public MessageSource {
 public:
     explicit FolderSource(const std::filesystem::path& folder) : folder_{folder}, reader_{folder} {}
 
-    [[nodiscard]] ReadResult<std::optional<Bounds>> find(const Search& search, std::chrono::milliseconds wait) override;
-    [[nodiscard]] ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
-                                                            std::chrono::milliseconds wait) override;
-    [[nodiscard]] ReadResult<std::optional<CommittedCursor>> commit_cursor(const CommitCursor& request,
-                                                                           std::chrono::milliseconds wait) override;
+    ReadResult<std::optional<Bounds>> find(const Search& search, std::chrono::milliseconds wait) override;
+    ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
+                                              std::chrono::milliseconds wait) override;
+    ReadResult<std::optional<CommittedCursor>> commit_cursor(const CommitCursor& request,
+                                                             std::chrono::milliseconds wait) override;
 
 private:
-    [[nodiscard]] ReadResult<ReadBatch> read_or_wait(const Cursor& cursor, std::size_t bytes,
-                                                     std::chrono::milliseconds wait);
+    ReadResult<ReadBatch> read_or_wait(const Cursor& cursor, std::size_t bytes, std::chrono::milliseconds wait);
     /// After an error on a network or VM share, closes the folder, so that a retry sees its current files.
     template <class Answer>
-    [[nodiscard]] ReadResult<std::optional<Answer>> mark_if_stale(ReadResult<Answer> answer);
+    ReadResult<std::optional<Answer>> mark_if_stale(ReadResult<Answer> answer);
 
     std::filesystem::path folder_;
     FolderReader reader_;

@@ -8,7 +8,7 @@
 namespace anel {
 
 /// Fails with `folder_unusable` if the folder is a backup. An empty marker lists nothing, so it does not count.
-[[nodiscard]] inline Result<void> check_not_backup(const Folders& folders) {
+inline Result<void> check_not_backup(const Folders& folders) {
     if (folders.anel.size_of(name_of(Marker::backup)) == 0) return {};
     return unusable(
         fmt::format("{} is a backup, so its keys, settings and named readers cannot be changed", folders.path.string()),

@@ -56,30 +56,29 @@ struct ReaderName {
 // All these functions can fail with `io_failed`. Those that write can also fail with `disk_full` or `sync_failed`.
 
 /// Returns all readers, sorted by name.
-[[nodiscard]] Result<std::vector<ReaderName>> list_readers(const Folders& folders);
+Result<std::vector<ReaderName>> list_readers(const Folders& folders);
 /// Like list_readers(), but also makes the returned names and cursors durable.
-[[nodiscard]] Result<std::vector<ReaderName>> list_durable_readers(const Folders& folders);
+Result<std::vector<ReaderName>> list_durable_readers(const Folders& folders);
 /// Returns nullopt if the reader does not exist. Here and below, `name` must have passed check_reader_name().
-[[nodiscard]] Result<std::optional<ReaderName>> find_reader(const Folders& folders, const std::string& name);
+Result<std::optional<ReaderName>> find_reader(const Folders& folders, const std::string& name);
 /// Durably creates a reader. Does nothing if it already exists.
 /// Also fails like make_folder().
-[[nodiscard]] Result<void> make_reader(const Folders& folders, const ReaderName& reader);
+Result<void> make_reader(const Folders& folders, const ReaderName& reader);
 /// Syncs the `readers` folder, so that newly created readers survive a power cut. Does not sync their cursors.
-[[nodiscard]] Result<void> sync_reader_names(const Folders& folders);
+Result<void> sync_reader_names(const Folders& folders);
 /// Advances a committed cursor. Returns its new value, or nullopt if the reader does not exist.
 /// Also fails with `modified_externally` if the reader's file is damaged.
 /// @param round  only for a hold
-[[nodiscard]] Result<std::optional<Sequence>> raise_reader(const Folders& folders, const std::string& name,
-                                                           Sequence committed_to, Round round = {});
+Result<std::optional<Sequence>> raise_reader(const Folders& folders, const std::string& name, Sequence committed_to,
+                                             Round round = {});
 /// Durably moves a committed cursor back, unless it is there already. Returns and fails like raise_reader().
-[[nodiscard]] Result<std::optional<Sequence>> lower_reader(const Folders& folders, const std::string& name,
-                                                           Sequence committed_to);
+Result<std::optional<Sequence>> lower_reader(const Folders& folders, const std::string& name, Sequence committed_to);
 /// Durably deletes a reader. Returns false if it did not exist.
-[[nodiscard]] Result<bool> remove_reader(const Folders& folders, const std::string& name);
+Result<bool> remove_reader(const Folders& folders, const std::string& name);
 /// Copies all named readers to another ledger and syncs them. `end` is that ledger's last message, and any cursor
 /// beyond it is moved back to `end`.
 /// Also fails like make_folder().
 /// @param with_holds  whether the backups of `from` will be updated from `to`
-[[nodiscard]] Result<void> copy_readers(const Folders& from, const Folders& to, Sequence end, bool with_holds = false);
+Result<void> copy_readers(const Folders& from, const Folders& to, Sequence end, bool with_holds = false);
 
 }  // namespace anel

@@ -22,25 +22,25 @@ inline constexpr const char* moving_output = ".output.update";
 
 /// Whether the subfolder `ledger` has the marker of a complete backup.
 /// Fails with `io_failed`.
-[[nodiscard]] Result<bool> is_committed(const Folders& folders, const char* ledger);
+Result<bool> is_committed(const Folders& folders, const char* ledger);
 /// Opens the backup so that Folders::anel refers to the staging folder. Creates any missing folders.
 /// Fails like open_folder_to_read() or make_folder().
-[[nodiscard]] Result<Folders> open_staged_ledger(const std::filesystem::path& backup);
+Result<Folders> open_staged_ledger(const std::filesystem::path& backup);
 
 /// Completes a committed update, or rolls back an uncommitted one. Safe to interrupt. Does nothing if the folder is not
 /// a backup or has no pending update. The caller must hold the folder lock.
 /// Fails with `disk_full`, `io_failed` or `sync_failed`, or like open_to_read() if a ledger is unusable.
-[[nodiscard]] Result<void> settle_update(const std::filesystem::path& backup);
+Result<void> settle_update(const std::filesystem::path& backup);
 
 /// Whether the folder is a backup that has an interrupted update, or has lost an empty folder.
 /// Fails with `io_failed`.
-[[nodiscard]] Result<bool> is_unsettled_backup(const Folders& folders);
+Result<bool> is_unsettled_backup(const Folders& folders);
 /// Like settle_update(), for a backup that is about to become a data folder. It saves any truncated text
 /// (discarded_text.hpp), and recreates any folders that the backup has lost.
 /// Fails like settle_update().
-[[nodiscard]] Result<void> settle_locked_backup(Folders folders);
+Result<void> settle_locked_backup(Folders folders);
 /// Locks the folder and calls settle_locked_backup(), if that is needed.
 /// Fails like settle_update(), or with `folder_unusable` if the backup is in use.
-[[nodiscard]] Result<void> settle_restored_backup(const std::filesystem::path& backup);
+Result<void> settle_restored_backup(const std::filesystem::path& backup);
 
 }  // namespace anel

@@ -46,32 +46,32 @@ inline constexpr const char* verified_marker = "verified";
 inline constexpr std::string_view readers_prefix = "readers/";
 /// Reads the keys, settings and named readers of a backup or data folder.
 /// Also fails like list_readers().
-[[nodiscard]] Result<BackupContents::Files> list_side_files(const Folders& backup);
+Result<BackupContents::Files> list_side_files(const Folders& backup);
 
 /// Returns nullopt if the folder is not a backup. Fails with `ledger_damaged` if the list is corrupt.
-[[nodiscard]] Result<std::optional<BackupContents>> read_contents(const Folders& backup);
+Result<std::optional<BackupContents>> read_contents(const Folders& backup);
 
 /// Durably marks a ledger as a complete backup. The marker stores `contents`, plus entries for the side files in
 /// `backup` and for the rotated files in the directory `text`.
 /// Also fails with `disk_full` or `sync_failed`, or with `ledger_damaged` if the manifest is damaged.
-[[nodiscard]] Result<void> write_contents(const Folders& backup, const Folder& text, BackupContents contents);
+Result<void> write_contents(const Folders& backup, const Folder& text, BackupContents contents);
 
 /// Rewrites the marker of a backup of format 8. Version 1.1 wrote no list, and 1.2 did not list the named readers. Does
 /// nothing if the folder is not a backup, or if the list is damaged.
 /// Also fails like list_readers(), or with `disk_full` or `sync_failed`.
-[[nodiscard]] Result<void> migrate_contents(const Folders& backup);
+Result<void> migrate_contents(const Folders& backup);
 
 /// Adds an `incomplete` finding for each listed item that is missing, except files deleted by `anel prune`.
 /// Also fails like list_readers().
 /// @param report  must already contain the journal's last round
-[[nodiscard]] Result<void> verify_contents(const LedgerView& view, const OutputReader& output, VerifyReport& report);
+Result<void> verify_contents(const LedgerView& view, const OutputReader& output, VerifyReport& report);
 
 /// Corrects the side files that an adoption has copied from `backup` to `copy`, wherever they differ from the list. It
 /// leaves out such keys and settings without opening the ring, and rewinds such cursors. If the list itself is damaged,
 /// it keeps the keys and settings, and rewinds every cursor. Does nothing if `backup` is not a backup.
 /// Also fails like make_reader() or new_key_pair().
 /// @param end  the last message in the copy
-[[nodiscard]] Result<void> distrust_unverified(const Folders& backup, const Folders& copy, Sequence end);
+Result<void> distrust_unverified(const Folders& backup, const Folders& copy, Sequence end);
 
 /// Describes a rotated file for error messages, for example "output.000002.txt (sequences 51 to 100)".
 [[nodiscard]] std::string describe_rotated(const Manifest& manifest, std::uint64_t number);
@@ -80,6 +80,6 @@ inline constexpr const char* accept_loss_hint =
     "replace the bad files and try again, or restore without them with --accept-loss";
 /// Fails with `modified_externally`, listing the first few faults, if restoring this backup would lose data. Always
 /// succeeds for a folder that is not a backup.
-[[nodiscard]] Result<void> check_restorable(const VerifyReport& report);
+Result<void> check_restorable(const VerifyReport& report);
 
 }  // namespace anel

@@ -10,7 +10,7 @@ namespace anel {
 /// Returns the damage that a read has met as a finding, or nullopt if it has succeeded.
 /// Fails with any error of `read` that shows no damage, such as `io_failed`.
 template <class T>
-[[nodiscard]] Result<std::optional<Error>> damage_in(const Result<T>& read) {
+Result<std::optional<Error>> damage_in(const Result<T>& read) {
     if (read) return std::nullopt;
     const auto code = read.error().code;
     if (code == ErrorCode::ledger_damaged || code == ErrorCode::modified_externally) return read.error();

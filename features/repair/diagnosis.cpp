@@ -50,7 +50,7 @@ private:
     }
 
     /// The manifest's last entry may also be damaged, so that output.txt is mistaken for the file before it.
-    [[nodiscard]] Result<bool> has_unfinished_rotation(const LedgerSnapshot& snapshot) const {
+    Result<bool> has_unfinished_rotation(const LedgerSnapshot& snapshot) const {
         const auto& output = snapshot.output();
         const auto next = snapshot.manifest().back();
         if (next.number != output.newest().number + 1 || RegisterFiles::has_node(folders_.path)) return false;

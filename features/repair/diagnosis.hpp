@@ -21,7 +21,7 @@ struct Diagnosis {
 /// Fails with `io_failed`, or with `unsupported` for a folder of another version.
 /// @param folders  with the inner folders that exist
 /// @param done  the preparations that have been applied, and would not help a second time
-[[nodiscard]] Result<Diagnosis> diagnose(Folders& folders, const BootId& boot, const RepairOptions& options,
-                                         const std::set<Preparation>& done);
+Result<Diagnosis> diagnose(Folders& folders, const BootId& boot, const RepairOptions& options,
+                           const std::set<Preparation>& done);
 
 }  // namespace anel

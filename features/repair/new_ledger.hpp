@@ -40,14 +40,14 @@ using HealNewLedger = std::function<Result<std::vector<StoredKey>>(const LedgerV
 /// like copy_side_files() or `heal`.
 /// @param heal  if set, runs before the ledger forgets the idempotency keys of lost messages (surviving_keys.hpp)
 /// @return the name of the folder to which the old ledger was moved
-[[nodiscard]] Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& output,
-                                                 const LedgerEnd& end, LedgerId id, const HealNewLedger& heal);
+Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& output, const LedgerEnd& end, LedgerId id,
+                                   const HealNewLedger& heal);
 
 /// Whether a replacement was interrupted between moving the old ledger aside and renaming the new one.
 /// Fails with `io_failed`.
-[[nodiscard]] Result<bool> has_unfinished_replacement(const Folders& folders);
+Result<bool> has_unfinished_replacement(const Folders& folders);
 /// Completes such a replacement.
 /// Fails with `disk_full`, `io_failed` or `sync_failed`.
-[[nodiscard]] Result<void> finish_replacement(const Folders& folders);
+Result<void> finish_replacement(const Folders& folders);
 
 }  // namespace anel

@@ -29,7 +29,7 @@ struct RepairPlan {
 
 /// Changes nothing. Fails like preview_repair().
 /// @param done  see diagnose()
-[[nodiscard]] Result<RepairPlan> plan_repair(const RepairOptions& options, const std::set<Preparation>& done = {});
+Result<RepairPlan> plan_repair(const RepairOptions& options, const std::set<Preparation>& done = {});
 
 /// Whether the folder is to become a ring of its own. Only that can open a folder of an earlier version.
 [[nodiscard]] inline bool adopts_alone(const RepairOptions& options) {
@@ -37,7 +37,7 @@ struct RepairPlan {
 }
 
 /// Returns the numbers of the files that are missing between two others. Fails like OutputReader::oldest().
-[[nodiscard]] Result<std::vector<std::uint64_t>> missing_files(const OutputReader& output);
+Result<std::vector<std::uint64_t>> missing_files(const OutputReader& output);
 
 /// Gives an error about damage the hint that suits this folder.
 [[nodiscard]] Error with_repair_hint(const std::filesystem::path& folder, Error error);

@@ -25,10 +25,10 @@ struct RecordPatch {
 /// valid one. A replacement is not valid if it contradicts the old header or the output. Any other damage is left for
 /// the verifier to report. Changes nothing.
 /// Fails with an error of `source`, or with `io_failed`.
-[[nodiscard]] Result<std::vector<RecordPatch>> plan_record_repair(const LedgerView& view, OutputReader& output,
-                                                                  const RecordSource& source);
+Result<std::vector<RecordPatch>> plan_record_repair(const LedgerView& view, OutputReader& output,
+                                                    const RecordSource& source);
 /// Returns the rounds whose records were replaced. Fails with `disk_full`, `io_failed` or `sync_failed`.
-[[nodiscard]] Result<std::vector<Round>> repair_records(const Folders& folders, std::span<const RecordPatch> patches);
+Result<std::vector<Round>> repair_records(const Folders& folders, std::span<const RecordPatch> patches);
 
 /// A source for records of which only the text is damaged. It takes the text from `output`, which must outlive it.
 [[nodiscard]] RecordSource text_from(const OutputReader& output);

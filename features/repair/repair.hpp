@@ -113,15 +113,15 @@ struct RepairReport : VerifyReport {
 /// Returns what repair() would do. Changes nothing, so nodes may be running.
 /// Fails with `folder_unusable` if there is nothing to repair, or adoption was requested for a replica. Fails with
 /// `ledger_damaged` or `modified_externally` if the plan would need `accept_loss`, and with `io_failed` or `unsupported`.
-[[nodiscard]] Result<RepairReport> preview_repair(const RepairOptions& options);
+Result<RepairReport> preview_repair(const RepairOptions& options);
 
 /// Locks the folder, makes a plan, and applies it.
 /// Fails like preview_repair(), or with `folder_unusable` if a node is running. Also fails like heal_new_ledger(), with
 /// `disk_full` or `sync_failed`, with `modified_externally` for changes that it cannot undo, or with `try_again` if
 /// another program is still appending to output.txt.
-[[nodiscard]] Result<RepairReport> repair(const RepairOptions& options);
+Result<RepairReport> repair(const RepairOptions& options);
 /// Like repair(), but applies only the preparations, and returns the rest of the plan.
-[[nodiscard]] Result<RepairReport> prepare_repair(const RepairOptions& options);
+Result<RepairReport> prepare_repair(const RepairOptions& options);
 
 /// Formats the report as human-readable lines, ending with the outcome.
 [[nodiscard]] std::vector<std::string> describe(const RepairReport& report, const RepairOptions& options);

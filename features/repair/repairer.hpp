@@ -10,11 +10,11 @@
 namespace anel {
 
 /// Restores the output and the index from the journal, and saves the text that it overwrites.
-[[nodiscard]] Result<void> rewrite_output(const LedgerView& view, OutputWriter& output, RepairReport& report);
+Result<void> rewrite_output(const LedgerView& view, OutputWriter& output, RepairReport& report);
 
 /// Restores what it can, accepts the rest, and starts a new ledger.
 /// @param salvage  what is left of a damaged ledger, or null if the journal is intact
-[[nodiscard]] Result<void> adopt_output(const LedgerView& view, OutputWriter& output, const Salvage* salvage,
-                                        const RepairOptions& options, RepairReport& report);
+Result<void> adopt_output(const LedgerView& view, OutputWriter& output, const Salvage* salvage,
+                          const RepairOptions& options, RepairReport& report);
 
 }  // namespace anel

@@ -24,10 +24,10 @@ struct Salvage {
 
 /// Returns the format of the first line near the start of `bytes` that Anel may have written, or nothing if there is no
 /// such line. Fails like OutputReader::read().
-[[nodiscard]] Result<std::optional<OutputFormat>> detect_format(const OutputReader& output, const ByteRange& bytes);
+Result<std::optional<OutputFormat>> detect_format(const OutputReader& output, const ByteRange& bytes);
 
 /// Changes nothing. Fails with `io_failed`, or like OutputReader::read() or list_readers().
 /// @param damage  why the ledger cannot be used
-[[nodiscard]] Result<Salvage> plan_salvage(const Folders& folders, const Error& damage, const Progress& progress);
+Result<Salvage> plan_salvage(const Folders& folders, const Error& damage, const Progress& progress);
 
 }  // namespace anel

@@ -32,6 +32,6 @@ struct SurvivingJournal {
 };
 
 /// Changes nothing. Fails only with `io_failed`.
-[[nodiscard]] Result<SurvivingJournal> read_surviving_journal(const Folders& folders);
+Result<SurvivingJournal> read_surviving_journal(const Folders& folders);
 
 }  // namespace anel

@@ -17,7 +17,7 @@ namespace anel {
 /// @param old  the ledger that is being replaced, which may be a backup
 /// @param fresh  the new ledger, with its final index
 /// @param of_copy  the keys of the copy that has healed the ledger, which make up for those that damage has destroyed
-[[nodiscard]] Result<void> keep_surviving_keys(Snapshot& snapshot, const Folders& old, const Folders& fresh,
-                                               const Manifest& manifest, std::vector<StoredKey> of_copy);
+Result<void> keep_surviving_keys(Snapshot& snapshot, const Folders& old, const Folders& fresh, const Manifest& manifest,
+                                 std::vector<StoredKey> of_copy);
 
 }  // namespace anel

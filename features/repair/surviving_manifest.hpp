@@ -13,12 +13,12 @@ namespace anel {
 
 /// Changes nothing. The last entry of the result describes output.txt.
 /// Fails with `io_failed`.
-[[nodiscard]] Result<Manifest> reconstruct_manifest(const Folders& folders, const SurvivingJournal& journal);
+Result<Manifest> reconstruct_manifest(const Folders& folders, const SurvivingJournal& journal);
 
 /// Checks that the manifest's last entry describes output.txt. If it has lost entries, it describes an older file, and
 /// healing would overwrite output.txt with that file's text, and give that file the index entries of later rounds.
 /// Fails with `ledger_damaged` then, or like read_surviving_journal().
-[[nodiscard]] Result<void> check_manifest_is_whole(const LedgerView& view, const OutputReader& output);
+Result<void> check_manifest_is_whole(const LedgerView& view, const OutputReader& output);
 
 /// Returns how many entries the index of an output file has, including damaged ones.
 [[nodiscard]] std::uint64_t count_index_entries(const Folders& folders, std::uint64_t file);

@@ -51,14 +51,13 @@ struct ServersFound {
 /// an entry only once a majority has it on disk. Fails with `unreachable` or `bad_configuration` if a node could not
 /// start.
 /// Fails with `unsupported` if another version created the log.
-[[nodiscard]] Result<ServersFound> check_servers(const EngineAddress& address);
+Result<ServersFound> check_servers(const EngineAddress& address);
 
 /// Waits up to a minute for the engine, and creates the log if necessary. Fails with `unreachable`, `bad_configuration`
 /// or `log_missing`.
 /// Fails with `unsupported` if another version created the log.
 /// @param new_log  the starting point of a new log, or nullopt if the log must already exist
 /// @param format  the output format of a new log
-[[nodiscard]] Result<Engine> open_engine(const EngineAddress& address, const std::optional<LogStart>& new_log,
-                                         OutputFormat format);
+Result<Engine> open_engine(const EngineAddress& address, const std::optional<LogStart>& new_log, OutputFormat format);
 
 }  // namespace anel

@@ -16,11 +16,10 @@ namespace anel {
 /// @param target  as in ReaderName::backup
 [[nodiscard]] std::string name_for_target(std::string_view target);
 
-[[nodiscard]] Result<void> record_backup_failure(const Folders& folders, std::string_view target,
-                                                 std::string_view cause);
+Result<void> record_backup_failure(const Folders& folders, std::string_view target, std::string_view cause);
 /// Forgets the failures of all targets that have no hold, and of `updated`, unless that is empty.
-[[nodiscard]] Result<void> clear_backup_failures(const Folders& folders, std::string_view updated = {});
+Result<void> clear_backup_failures(const Folders& folders, std::string_view updated = {});
 /// Returns a warning for each failure.
-[[nodiscard]] Result<std::vector<std::string>> list_backup_failures(const Folders& folders);
+Result<std::vector<std::string>> list_backup_failures(const Folders& folders);
 
 }  // namespace anel

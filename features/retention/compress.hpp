@@ -28,7 +28,7 @@ struct CompressReport {
 /// @param should_continue  called every few milliseconds; return false to cancel and leave the file unchanged
 /// @param removed  if set, tracks the plain files that are deleted
 /// @param expected  if set, the numbers of the uncompressed files. This saves listing the folder until a sweep is due
-[[nodiscard]] Result<CompressReport> compress_rotated(
+Result<CompressReport> compress_rotated(
     const KnownLedger& known, Backoff& backoff, const std::function<bool()>& should_continue = [] { return true; },
     RemovedFiles* removed = nullptr, const FileNumbers* expected = nullptr);
 

@@ -32,7 +32,7 @@ class Inventory {
 public:
     /// Examines the files at both ends. The others are only listed, once, until a call `needs_sizes`.
     /// Fails like read_manifest_range().
-    [[nodiscard]] Result<void> update(const Folders& folders, const Manifest& known, bool needs_sizes);
+    Result<void> update(const Folders& folders, const Manifest& known, bool needs_sizes);
     /// Examines one file again.
     void examine(const Folders& folders, std::uint64_t number);
     /// Examines the next `count` files, from newest to oldest and then starting over. Returns their numbers.
@@ -68,7 +68,7 @@ private:
 
     /// Records all files that exist, with the size 0. The round indexes are taken for granted, because every use of them
     /// examines the file first.
-    [[nodiscard]] Result<void> list(const Folders& folders);
+    Result<void> list(const Folders& folders);
     void record(std::uint64_t number, const Entry& now);
 
     bool has_sizes_ = false;

@@ -22,7 +22,7 @@ public:
 
 private:
     /// Returns the fault, or an empty string if there is none.
-    [[nodiscard]] Result<std::string> find_fault();
+    Result<std::string> find_fault();
 
     const KnownLedger& ledger_;
     ChangeGate<std::int64_t> gate_;

@@ -78,7 +78,7 @@ struct PruneReport {
 /// written. To override this rule, call allow_removal() or pass explicit limits in `options`.
 ///
 /// Returns any error from open_to_read() or read_settings(). Can also fail with `io_failed` or `sync_failed`.
-[[nodiscard]] Result<PruneReport> prune(const KnownLedger& known, const PruneOptions& options);
+Result<PruneReport> prune(const KnownLedger& known, const PruneOptions& options);
 
 /// Returns the slowest of the readers that still need something from before this file.
 [[nodiscard]] std::optional<ReaderName> slowest_before(const std::vector<ReaderName>& readers, const OutputFile& file);
@@ -100,13 +100,13 @@ struct DueText {
 
 /// Computes what these limits would delete if output.txt were rotated now, ignoring readers and compression. Fails like
 /// prune().
-[[nodiscard]] Result<DueText> count_due(const std::filesystem::path& folder, RetentionLimits limits, WallTime now_us);
+Result<DueText> count_due(const std::filesystem::path& folder, RetentionLimits limits, WallTime now_us);
 
 /// Durably records that prune() may delete `file` to enforce `limit`, even if the file is oversized. Call this only for
 /// the newest file to be deleted. Older files need no permission, because the files after them already exceed the
 /// limit. The caller must hold lock_out_other_writers().
 /// Fails with `disk_full`, `io_failed` or `sync_failed`.
-[[nodiscard]] Result<void> allow_removal(const Folders& folders, std::uint64_t file, std::uint64_t limit);
+Result<void> allow_removal(const Folders& folders, std::uint64_t file, std::uint64_t limit);
 
 /// Returns the number of files that were rotated at least `days` days ago. A node's clock may be wrong by years, so we
 /// cannot simply subtract timestamps. Instead, we step forward from the time when the file was rotated to the current

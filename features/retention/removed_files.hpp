@@ -15,7 +15,7 @@ namespace anel {
 class RemovedFiles {
 public:
     /// Like Folder::remove().
-    [[nodiscard]] Result<bool> remove(const Folder& folder, const std::string& name);
+    Result<bool> remove(const Folder& folder, const std::string& name);
     /// Returns the total size of the files that were deleted before this time but are still open in some process.
     [[nodiscard]] std::uint64_t bytes_held(Env::Time removed_before);
 
@@ -29,7 +29,7 @@ private:
 };
 
 /// Like Folder::remove(), but lets `removed` track the file, unless it is null.
-[[nodiscard]] inline Result<bool> remove_tracked(RemovedFiles* removed, const Folder& folder, const std::string& name) {
+inline Result<bool> remove_tracked(RemovedFiles* removed, const Folder& folder, const std::string& name) {
     return removed != nullptr ? removed->remove(folder, name) : folder.remove(name);
 }
 

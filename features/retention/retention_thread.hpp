@@ -83,13 +83,13 @@ private:
     /// Scans if a scan is due, or if output.txt has grown significantly.
     void scan_if_due(const std::stop_token& stop);
     /// Fills in the fields that do not require scanning the output.
-    [[nodiscard]] Result<void> inspect(ScanResult& result);
+    Result<void> inspect(ScanResult& result);
     /// Updates the inventory, and continues the background pass over the old files.
-    [[nodiscard]] Result<void> update_inventory();
-    [[nodiscard]] Result<void> update_manifest();
+    Result<void> update_inventory();
+    Result<void> update_manifest();
     /// Updates the inventory for files that may have been compressed or indexed.
     void examine(const FileNumbers& numbers);
-    [[nodiscard]] Result<PruneReport> scan(ScanResult& result, const std::stop_token& stop);
+    Result<PruneReport> scan(ScanResult& result, const std::stop_token& stop);
     [[nodiscard]] PruneInputs prune_inputs(const ScanResult& result, const PruneOptions& options);
     /// Whether the total output would exceed the retention limit if output.txt grew by `bytes`.
     [[nodiscard]] bool is_near_limit(std::uint64_t bytes) const;

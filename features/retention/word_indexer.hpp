@@ -34,13 +34,12 @@ private:
         std::chrono::seconds backoff{0};
     };
     /// Deletes abandoned temporary files, and the indexes of files before `first`.
-    [[nodiscard]] Result<void> sweep(const Folders& folders, std::uint64_t first);
+    Result<void> sweep(const Folders& folders, std::uint64_t first);
     /// @return whether the file is finished
     [[nodiscard]] bool check(FolderReader& reader, const Folders& folders, std::uint64_t file,
                              const std::function<bool()>& should_continue);
     /// @return whether the archive has a usable index now
-    [[nodiscard]] ReadResult<bool> index_one(FolderReader& reader, std::uint64_t file,
-                                             const std::function<bool()>& should_continue);
+    ReadResult<bool> index_one(FolderReader& reader, std::uint64_t file, const std::function<bool()>& should_continue);
     void back_off(std::uint64_t file, const std::string& why);
 
     const KnownLedger& ledger_;

@@ -48,7 +48,7 @@ public:
     /// Returns the next chunk after `begin`. Nothing between `begin` and the start of the chunk can match. Fails like
     /// FolderReader::read(), or if the round index is incomplete. The caller should then read at `begin` instead.
     /// @param last  the durable message at which the search ends
-    [[nodiscard]] ReadResult<SearchChunk> plan(const Cursor& begin, Sequence last, const WordQuery& query);
+    ReadResult<SearchChunk> plan(const Cursor& begin, Sequence last, const WordQuery& query);
     /// Forgets what was read from the last word index.
     void close() { indexed_ = {}; }
 
@@ -77,7 +77,7 @@ struct ScanLimits {
 
 /// Appends the chunk's matching messages to `found`, and advances `found.next` past everything that was examined. Fails
 /// like FolderReader::read(), and then leaves the matches before the error in `found`.
-[[nodiscard]] ReadResult<void> scan_chunk(FolderReader& reader, MessageFilter& filter, const SearchChunk& chunk,
-                                          MatchList& found, const ScanLimits& limits = {});
+ReadResult<void> scan_chunk(FolderReader& reader, MessageFilter& filter, const SearchChunk& chunk, MatchList& found,
+                            const ScanLimits& limits = {});
 
 }  // namespace anel

@@ -16,7 +16,7 @@ namespace anel {
 inline constexpr std::chrono::milliseconds search_step_time{200};
 
 /// Fails with `malformed` if this node cannot apply the filter.
-[[nodiscard]] ReadResult<void> check_applicable(const FilterOptions& filter, OutputFormat format);
+ReadResult<void> check_applicable(const FilterOptions& filter, OutputFormat format);
 
 /// Searches on the calling thread. Not thread-safe.
 class FolderSearch {
@@ -27,11 +27,10 @@ public:
 
     /// Loads newly durable rounds, and calls check_applicable().
     /// Fails like FolderReader::refresh() or check_applicable().
-    [[nodiscard]] ReadResult<void> prepare(const FilterOptions& filter);
+    ReadResult<void> prepare(const FilterOptions& filter);
     /// Searches the messages after `cursor`, up to `last` or the end of the ledger. Call prepare() first. Fails like
     /// FolderReader::read(), but only if the very next message is unreadable. Otherwise, it stops before that message.
-    [[nodiscard]] ReadResult<MatchList> search(const Cursor& cursor, Sequence last, MessageFilter& filter,
-                                               const ScanLimits& limits);
+    ReadResult<MatchList> search(const Cursor& cursor, Sequence last, MessageFilter& filter, const ScanLimits& limits);
     [[nodiscard]] FolderReader& reader() { return reader_; }
     void close();
 

@@ -53,17 +53,16 @@ using TakeIndexPart = std::function<ReadResult<void>(BytesView)>;
 /// Reads all messages in an archive and encodes their index. Fails like FolderReader::read() or `take`.
 /// @param should_continue  polled every few milliseconds; returning false aborts with `shutting_down`
 /// @return the index's checksum. The caller must store it in the first four bytes, which `take` received as zeros.
-[[nodiscard]] ReadResult<std::uint32_t> make_word_index(FolderReader& reader, std::uint64_t file,
-                                                        const std::function<bool()>& should_continue,
-                                                        const TakeIndexPart& take);
+ReadResult<std::uint32_t> make_word_index(FolderReader& reader, std::uint64_t file,
+                                          const std::function<bool()>& should_continue, const TakeIndexPart& take);
 
 /// Whether an archive's word index is damaged or does not match its messages. This reads the whole archive. Returns
 /// false if the messages are unreadable, or if the archive was merely recompressed.
 [[nodiscard]] bool has_wrong_word_index(FolderReader& reader, std::uint64_t file);
 
 /// Returns the numbers of the files that have a word index. May fail with `io_failed`.
-[[nodiscard]] Result<std::vector<std::uint64_t>> list_word_indexes(const Folders& folders);
+Result<std::vector<std::uint64_t>> list_word_indexes(const Folders& folders);
 /// Deletes a file's word index, if any, without syncing. May fail with `io_failed`.
-[[nodiscard]] Result<void> remove_word_index(const Folders& folders, std::uint64_t file);
+Result<void> remove_word_index(const Folders& folders, std::uint64_t file);
 
 }  // namespace anel

@@ -15,7 +15,7 @@ struct CommandLine {
 
 /// Fails with `bad_configuration`.
 /// @param arguments  excluding the program name
-[[nodiscard]] Result<CommandLine> read_command_line(const std::vector<std::string>& arguments,
-                                                    const Variables& variables = own_variables());
+Result<CommandLine> read_command_line(const std::vector<std::string>& arguments,
+                                      const Variables& variables = own_variables());
 
 }  // namespace anel

@@ -10,7 +10,7 @@
 namespace anel {
 
 /// Returns `settings` with the given values applied. Fails with `bad_configuration` if they are invalid or conflict.
-[[nodiscard]] Result<OutputSettings> with_values(const OutputSettings& settings, const Source& source);
+Result<OutputSettings> with_values(const OutputSettings& settings, const Source& source);
 
 /// Summarizes the effective settings, for example "jsonl, a new file at 1GiB, retention 20GiB, compressed with zstd".
 [[nodiscard]] std::string summary_of(OutputFormat format, const OutputSettings& settings);

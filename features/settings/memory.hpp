@@ -10,7 +10,7 @@ namespace anel {
 inline constexpr std::size_t readers_part = 4;
 
 /// Derives the limits from `memory_bytes`. Fails with `bad_configuration` if it is too low for the other settings.
-[[nodiscard]] Result<void> share_memory(Settings& settings);
+Result<void> share_memory(Settings& settings);
 
 /// Returns the memory that a node needs to serve any client at all while it has this many idempotency keys. That can
 /// exceed its limit if the keys were stored under a higher one.
@@ -18,6 +18,6 @@ inline constexpr std::size_t readers_part = 4;
 
 /// Raises the open file limit as far as possible, and returns how many client connections it allows. Fails with
 /// `bad_configuration` if the limit is too low for a node.
-[[nodiscard]] Result<std::size_t> connections_that_fit();
+Result<std::size_t> connections_that_fit();
 
 }  // namespace anel

@@ -17,7 +17,7 @@ namespace anel {
 /// not belong to this machine is accepted, because it may use port forwarding. The exception is a node that listens
 /// only on loopback.
 /// @param own_host  the numeric address of `advertise`
-[[nodiscard]] Result<void> check_advertise(const Settings& settings, const std::string& own_host);
+Result<void> check_advertise(const Settings& settings, const std::string& own_host);
 
 /// Returns the host that local programs should connect to.
 /// @param bind_host  see listening_hosts()

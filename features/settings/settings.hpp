@@ -97,7 +97,7 @@ struct Source {
 /// Takes each value from the first source that defines it, computes the derived values, and checks for conflicts.
 /// Fails with `bad_configuration` if a value is invalid, or conflicts with another.
 /// @param settings  the defaults
-[[nodiscard]] Result<Settings> resolve_settings(const std::vector<Source>& sources, Settings settings = {});
+Result<Settings> resolve_settings(const std::vector<Source>& sources, Settings settings = {});
 
 /// Extracts the settings from environment variables.
 [[nodiscard]] Values values_of(const Variables& variables);

@@ -16,8 +16,7 @@ struct HeadFile {
 /// Returns the heads signed by this key, smallest first. All other files, and heads that contradict each other, are
 /// listed in the report. Fails with `bad_configuration` if the heads cannot be listed.
 /// @param key  if null, signatures are not checked
-[[nodiscard]] Result<std::vector<HeadFile>> read_heads(const std::filesystem::path& heads, const PublicKey* key,
-                                                       HeadsReport& report);
+Result<std::vector<HeadFile>> read_heads(const std::filesystem::path& heads, const PublicKey* key, HeadsReport& report);
 
 /// Whether the signer wrote this file, judging by its name and its YYYY-MM folder. Otherwise, we assume that an auditor
 /// added it.

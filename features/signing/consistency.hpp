@@ -26,6 +26,6 @@ struct ConsistencyProof {
 
 /// Parses and verifies a proof. Fails with `malformed` if the text is not a proof, its signature is invalid, or it does
 /// not extend `old`.
-[[nodiscard]] Result<ConsistencyProof> open_consistency(std::string_view text, const Head& old, const PublicKey& key);
+Result<ConsistencyProof> open_consistency(std::string_view text, const Head& old, const PublicKey& key);
 
 }  // namespace anel::signing

@@ -29,8 +29,7 @@ struct ExcerptReport {
 
 /// Fails with `bad_configuration` if the heads cannot be listed.
 /// @param key  if null, signatures are not checked, so the result shows only that the files match these heads
-[[nodiscard]] Result<ExcerptReport> audit_excerpt(const Excerpt& excerpt, const std::filesystem::path& heads,
-                                                  const PublicKey* key, const Progress& progress = no_progress,
-                                                  bool allows_unrecorded = false);
+Result<ExcerptReport> audit_excerpt(const Excerpt& excerpt, const std::filesystem::path& heads, const PublicKey* key,
+                                    const Progress& progress = no_progress, bool allows_unrecorded = false);
 
 }  // namespace anel::signing

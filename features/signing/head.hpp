@@ -36,11 +36,11 @@ struct Head {
 
 [[nodiscard]] Head sign_head(const Origin& origin, const Tree& tree, const SigningKey& key);
 /// Fails with `malformed` if the note is not an Anel head or is not signed by this key.
-[[nodiscard]] Result<Head> open_head(std::string_view note, const PublicKey& key);
+Result<Head> open_head(std::string_view note, const PublicKey& key);
 /// Parses a head without verifying its signature. Use the result only to pass the head on, and do not trust its
 /// contents.
 /// Fails with `malformed`.
-[[nodiscard]] Result<Head> parse_unchecked_head(std::string_view note);
+Result<Head> parse_unchecked_head(std::string_view note);
 
 /// Encodes the hashes in base64, one per line.
 [[nodiscard]] std::string hash_lines(const std::vector<Hash>& hashes);

@@ -13,11 +13,11 @@ namespace anel::signing {
 class HeadList {
 public:
     /// Fails with `bad_configuration` if the folder cannot be listed.
-    [[nodiscard]] static Result<HeadList> open(const std::filesystem::path& heads);
+    static Result<HeadList> open(const std::filesystem::path& heads);
 
     /// Returns the first head that covers the message, or nullopt if there is none yet. Fails with `bad_configuration`
     /// if the head cannot be read, or with `malformed` if it is invalid or its tree starts after the message.
-    [[nodiscard]] Result<std::optional<Head>> covering(Sequence wanted) const;
+    Result<std::optional<Head>> covering(Sequence wanted) const;
     /// Returns the largest usable stored tree of this origin whose size is between `above` and `below`, both exclusive.
     [[nodiscard]] std::optional<Tree> tree_between(const Origin& origin, std::uint64_t above,
                                                    std::uint64_t below) const;

@@ -66,8 +66,8 @@ struct HeadsReport {
 /// listed.
 /// Fails with `io_failed` if the index cannot be read while its order is checked.
 /// @param heads  a folder or a single head
-[[nodiscard]] Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::filesystem::path& heads,
-                                              const PublicKey& key, const Progress& progress = no_progress);
+Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::filesystem::path& heads,
+                                const PublicKey& key, const Progress& progress = no_progress);
 
 /// Explains that the messages after `last` cannot be checked without the head that ends there.
 [[nodiscard]] std::string needs_frontier_text(Sequence last);

@@ -25,7 +25,7 @@ public:
     [[nodiscard]] const std::string& name() const { return name_; }
     /// Verifies a note and returns its text. Signatures by other keys are ignored. Fails with `malformed` if this key's
     /// signature is missing or invalid.
-    [[nodiscard]] Result<std::string_view> open(std::string_view note) const;
+    Result<std::string_view> open(std::string_view note) const;
 
 private:
     friend class SigningKey;
@@ -42,7 +42,7 @@ class SigningKey {
 public:
     /// Generates a key. Fails with `bad_configuration` for an invalid name, or `io_failed` if no randomness is
     /// available.
-    [[nodiscard]] static Result<SigningKey> make(std::string_view name);
+    static Result<SigningKey> make(std::string_view name);
     /// Reads `PRIVATE+KEY+NAME+ID+KEY`, with or without a line feed.
     [[nodiscard]] static std::optional<SigningKey> parse(std::string_view text);
 

@@ -23,7 +23,7 @@ struct Proof {
 
 /// Parses and verifies a proof. Fails with `malformed` if the text is not a proof, or its signature or path is invalid.
 /// @param verified  a head whose signature need not be checked again
-[[nodiscard]] Result<Proof> open_proof(std::string_view text, const PublicKey& key, const Head* verified = nullptr);
+Result<Proof> open_proof(std::string_view text, const PublicKey& key, const Head* verified = nullptr);
 /// Consumes the first of several concatenated proofs.
 [[nodiscard]] std::string_view take_proof_text(std::string_view& proofs);
 
@@ -43,9 +43,9 @@ public:
     /// or if the caller did not supply the whole previous range. This reads from the heads folder.
     [[nodiscard]] std::optional<Range> next_range();
     /// Fails with `damaged` if the round cannot be parsed.
-    [[nodiscard]] ReadResult<void> take(const RoundText& round);
+    ReadResult<void> take(const RoundText& round);
     /// Fails with `damaged` if the supplied messages differ from the signed ones.
-    [[nodiscard]] ReadResult<Proof> finish();
+    ReadResult<Proof> finish();
 
 private:
     Proof proof_;

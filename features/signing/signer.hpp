@@ -37,7 +37,7 @@ public:
     /// signer is using the folder, the heads were signed with another key, or the state is missing or older than a
     /// head.
     /// Also fails like sign().
-    [[nodiscard]] static Result<Signer> open(const std::filesystem::path& folder, SigningKey key);
+    static Result<Signer> open(const std::filesystem::path& folder, SigningKey key);
 
     /// Whether the tree has no messages yet. Call begin() if and only if this is true.
     [[nodiscard]] bool is_empty() const { return state_.tree.size() == 0; }
@@ -48,10 +48,10 @@ public:
 
     /// Adds the messages that follow cursor(). An error never leaves a round partially added.
     /// Fails with `damaged` if a round cannot be parsed, or with `unreadable` if a head cannot be written.
-    [[nodiscard]] ReadResult<void> take(const ReadBatch& batch);
+    ReadResult<void> take(const ReadBatch& batch);
     /// Writes a head for all messages added so far, unless the newest head already covers them.
     /// Fails with `disk_full`, `io_failed` or `sync_failed`.
-    [[nodiscard]] Result<void> sign();
+    Result<void> sign();
 
     [[nodiscard]] const Cursor& cursor() const { return state_.cursor; }
     /// The position after the last signed message. The signer no longer needs any messages before this position.
@@ -61,8 +61,8 @@ public:
 private:
     Signer(std::filesystem::path folder, Folder locked, SigningKey key)
         : folder_{std::move(folder)}, locked_{std::move(locked)}, key_{std::move(key)} {}
-    [[nodiscard]] Result<void> load();
-    [[nodiscard]] Result<void> end_range();
+    Result<void> load();
+    Result<void> end_range();
 
     std::filesystem::path folder_;
     Folder locked_;

@@ -15,7 +15,6 @@ namespace anel::signing {
 /// Returns a message for each file that contains stray text or cannot be read. Safe while the ring runs.
 /// Fails like FolderReader::refresh(), or with `damaged` if the manifest is out of order.
 /// @param reader  a reader of the same folder
-[[nodiscard]] ReadResult<std::vector<std::string>> find_stray_text(const std::filesystem::path& folder,
-                                                                   FolderReader& reader);
+ReadResult<std::vector<std::string>> find_stray_text(const std::filesystem::path& folder, FolderReader& reader);
 
 }  // namespace anel::signing

@@ -40,12 +40,10 @@ public:
     /// terminates the process.
     /// Fails like FileLedger::open() or NodeRegister::take_id(). On several machines, it also fails like
     /// LocalReplica::open(), open_own_log(), LogLedger::open() or KeySync::start().
-    [[nodiscard]] virtual Result<Opened> open(const LedgerOptions& options, Signals& signals) = 0;
+    virtual Result<Opened> open(const LedgerOptions& options, Signals& signals) = 0;
     /// Records where this node listens, so that commands on this machine find it.
     /// Fails like NodeRegister::register_node().
-    [[nodiscard]] virtual Result<void> record_address(const std::string& /*bind_host*/, const Registration&) {
-        return {};
-    }
+    virtual Result<void> record_address(const std::string& /*bind_host*/, const Registration&) { return {}; }
     /// Completes startup. From now on, the main loop handles signals.
     /// @return null unless the ring has servers to monitor
     [[nodiscard]] virtual std::unique_ptr<HealthMonitor> finish_startup(const MonitorParts& monitor) = 0;
@@ -54,7 +52,7 @@ public:
     [[nodiscard]] virtual NodeRegister& nodes() = 0;
 
     /// Fails with `modified_externally` if the data folder was moved or replaced since open(), or with `io_failed`.
-    [[nodiscard]] virtual Result<void> check_path() = 0;
+    virtual Result<void> check_path() = 0;
     /// Applies the current rotation policy to the ledger, and returns that policy.
     [[nodiscard]] virtual OutputRotation reload_rotation() = 0;
 
@@ -66,7 +64,7 @@ public:
     /// Checks that this node's folder may store the cursor of a named reader. Call only from the feed's commit thread.
     /// Fails like ReaderHomes::admit().
     /// @return a lock to hold until the cursor is stored
-    [[nodiscard]] virtual ReadResult<std::unique_lock<std::mutex>> admit_reader(const CommitCursor&) { return {}; }
+    virtual ReadResult<std::unique_lock<std::mutex>> admit_reader(const CommitCursor&) { return {}; }
 
     /// Returns a SpaceCheck, which decides when a node that left the ring because of a full disk can rejoin. Returns
     /// nullopt if all nodes share one disk, because they then stay in the ring while they wait for space.

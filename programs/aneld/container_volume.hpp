@@ -9,6 +9,6 @@ namespace anel {
 
 /// Fails with `folder_unusable` if we run in Anel's image, and the folder is on the container's own file system. Any
 /// mount at or above the folder passes, even tmpfs, because somebody has chosen it.
-[[nodiscard]] Result<void> check_is_on_volume(const std::filesystem::path& data_folder);
+Result<void> check_is_on_volume(const std::filesystem::path& data_folder);
 
 }  // namespace anel

@@ -206,35 +206,34 @@ public:
     [[nodiscard]] virtual LedgerId id() const = 0;
 
     /// Returns everything decided after round `applied`. Pass 0 at startup.
-    [[nodiscard]] virtual Result<History> read(Round applied) = 0;
+    virtual Result<History> read(Round applied) = 0;
     /// Like read(), but may omit rounds decided since the given epoch began. This saves a remote ledger the extra
     /// append that it needs to guarantee an up-to-date read.
-    [[nodiscard]] virtual Result<History> read_until(Round applied, Epoch /*epoch*/) { return read(applied); }
+    virtual Result<History> read_until(Round applied, Epoch /*epoch*/) { return read(applied); }
 
     /// Verifies that the ledger still contains the last round that this node applied (guarantee S7 in docs/internals/design.md).
     /// The node may have received that round on the token without ever reading it from the ledger. Any error is fatal.
-    [[nodiscard]] virtual Result<void> check_contains(const Tip& /*known*/) { return {}; }
+    virtual Result<void> check_contains(const Tip& /*known*/) { return {}; }
 
     /// Grants a new epoch to this node. First seals the newest segment, so that the previous epoch cannot decide any
     /// more rounds. Then syncs that segment, completes any unfinished write to output.txt, and creates the new epoch's
     /// first segment. Fails with `newer_epoch` if the ledger has an epoch above `highest_named`, or with
     /// `epoch_must_end` if another candidate won the race.
     /// @param highest_named  the highest epoch known to the candidate, including epochs that other nodes reported to it
-    [[nodiscard]] virtual Result<Grant> grant(Epoch highest_named) = 0;
+    virtual Result<Grant> grant(Epoch highest_named) = 0;
 
     /// Starts a new segment in the same epoch, after round `last`. Fails with `epoch_must_end` if another node sealed
     /// the current segment, or if this node sealed it but could not create the next one. Fails with `disk_full` if
     /// there is no space for a new segment, in which case the current one stays in use.
     /// @param new_output  if set, also starts a new output file whose first round has this time
-    [[nodiscard]] virtual Result<SegmentNumber> rotate(SegmentNumber current, Round last,
-                                                       std::optional<WallTime> new_output) = 0;
+    virtual Result<SegmentNumber> rotate(SegmentNumber current, Round last, std::optional<WallTime> new_output) = 0;
 
     /// Decides the round and writes it to output.txt. Only one node can succeed for each round. Errors:
     /// - `disk_full`: nothing was decided.
     /// - `output_full`: rotate the output file and retry. The record is left unchanged.
     /// - `epoch_must_end`: another node won the race, or the round was decided but its text did not fit on the disk. In
     ///   the latter case, the next grant writes the text.
-    [[nodiscard]] virtual Result<void> commit(SegmentNumber segment, RoundRecord&& record) = 0;
+    virtual Result<void> commit(SegmentNumber segment, RoundRecord&& record) = 0;
     /// Returns the record's hash after a successful commit(), or 0 if this ledger does not store hashes.
     [[nodiscard]] virtual std::uint64_t committed_hash() const { return 0; }
 
@@ -248,24 +247,22 @@ public:
     /// Returns true if the journal's file system has room for a file of this size.
     [[nodiscard]] virtual bool has_free_space(std::size_t bytes) = 0;
 
-    [[nodiscard]] virtual Result<SegmentState> segment_state(SegmentNumber segment) = 0;
+    virtual Result<SegmentState> segment_state(SegmentNumber segment) = 0;
     /// Like segment_state(), but does not contact other machines, so the result may be stale.
-    [[nodiscard]] virtual Result<SegmentState> last_known_state(SegmentNumber segment) {
-        return segment_state(segment);
-    }
+    virtual Result<SegmentState> last_known_state(SegmentNumber segment) { return segment_state(segment); }
 
     /// Switches to any newer files that other nodes have created. Otherwise, an idle node would keep deleted files
     /// open, and would have to switch during the next view change, which would slow down recovery.
-    [[nodiscard]] virtual Result<void> refresh() { return {}; }
+    virtual Result<void> refresh() { return {}; }
     /// Returns true if another program has appended to the output of an idle ring. The next grant removes that text.
     /// Call this about once a second.
-    [[nodiscard]] virtual Result<bool> has_foreign_text() { return false; }
+    virtual Result<bool> has_foreign_text() { return false; }
     /// Returns true if committing a round may currently block on a disk sync or on the network.
     [[nodiscard]] virtual bool may_block() const { return true; }
 
     /// Called after the node has left the ring cleanly. If the folder is a replica and the servers are reachable,
     /// brings the replica up to round `applied`. May run concurrently with another call.
-    [[nodiscard]] virtual Result<void> finish(Round /*applied*/) { return {}; }
+    virtual Result<void> finish(Round /*applied*/) { return {}; }
     /// Called when the node is exiting, so that a slow call can abort with `cancelled` or `epoch_must_end`. May run
     /// concurrently with another call.
     virtual void stop() {}

@@ -31,10 +31,10 @@ public:
     /// Reserves a node id for the lifetime of this process. Fails with `id_taken`, `disk_full` or `folder_unusable`.
     /// Also fails with `io_failed` or `sync_failed` if it has to replace the id's file.
     /// @param wanted  the id to reserve, or nullopt for the lowest free id
-    [[nodiscard]] virtual Result<NodeId> take_id(std::optional<NodeId> wanted) = 0;
+    virtual Result<NodeId> take_id(std::optional<NodeId> wanted) = 0;
     /// Announces this node to the others. Calling it again has no effect unless an address has changed.
     /// Fails like take_id() if the id was lost or cannot be recorded, or with `modified_externally` if `.anel` is gone.
-    [[nodiscard]] virtual Result<void> register_node(const Registration& own) = 0;
+    virtual Result<void> register_node(const Registration& own) = 0;
     /// Permanently removes this node, so that the others stop waiting for it. Later calls to register_node() are
     /// ignored.
     virtual void deregister() = 0;

@@ -34,7 +34,7 @@ public:
         /// Receives every action, but leaves those for the ledger to the driver.
         [[nodiscard]] virtual ActionOutcome perform(Action& action) = 0;
         /// Fails if the data folder was moved or replaced, because readers would not see the messages that we ack.
-        [[nodiscard]] virtual Result<void> check_folder() = 0;
+        virtual Result<void> check_folder() = 0;
         /// May call Node::drop_keys(), to save memory.
         virtual void drop_keys() {}
     };
@@ -47,11 +47,11 @@ public:
 
     /// Checks the folder once a second, and passes the ledger's answers to the core.
     /// @param has_answers  true if the mailbox's descriptor is readable
-    [[nodiscard]] Result<void> begin_cycle(Instant now, bool has_answers);
+    Result<void> begin_cycle(Instant now, bool has_answers);
     /// Passes one input to the core and performs its actions, and then does the same for their outcomes.
-    [[nodiscard]] Result<void> step(Input input);
+    Result<void> step(Input input);
     /// Fires the core's timers, and starts one sync for all the rounds that were written in this cycle.
-    [[nodiscard]] Result<void> end_cycle(Instant now);
+    Result<void> end_cycle(Instant now);
 
     /// Leaves the ring without finishing the accepted messages, for a node that stays up although its disk has failed.
     /// From now on, the driver does not use the ledger, and ignores errors. To the ledger, this is a crash.
@@ -59,17 +59,17 @@ public:
 
 private:
     /// Steps the core until no input or action is left.
-    [[nodiscard]] Result<void> take_inputs();
+    Result<void> take_inputs();
     /// Reads the snapshot that the ledger has left unread.
-    [[nodiscard]] Result<void> complete(History& history);
-    [[nodiscard]] Result<void> perform(Action& action);
-    [[nodiscard]] Result<void> perform_on_ledger(Action& action);
-    [[nodiscard]] Result<void> check_folder();
-    [[nodiscard]] Result<void> check_history();
-    [[nodiscard]] Result<void> start_sync();
-    [[nodiscard]] Result<void> ask_ledger(LedgerAction action);
-    [[nodiscard]] Result<void> take_answers();
-    [[nodiscard]] Result<void> queue(ActionOutcome&& outcome);
+    Result<void> complete(History& history);
+    Result<void> perform(Action& action);
+    Result<void> perform_on_ledger(Action& action);
+    Result<void> check_folder();
+    Result<void> check_history();
+    Result<void> start_sync();
+    Result<void> ask_ledger(LedgerAction action);
+    Result<void> take_answers();
+    Result<void> queue(ActionOutcome&& outcome);
 
     Host& host_;
     const Node& node_;

@@ -44,7 +44,7 @@ public:
 private:
     [[nodiscard]] ActionOutcome grant(const AskGrant& action);
     [[nodiscard]] ActionOutcome decide(DecideRound& action);
-    [[nodiscard]] Result<History> read(Round applied, Epoch epoch);
+    Result<History> read(Round applied, Epoch epoch);
     /// Converts a recoverable error into a RoundRefused input for the core. Fatal errors are returned unchanged.
     [[nodiscard]] ActionOutcome refuse_round(std::string_view what, const Error& error);
     void log_refusal(std::string_view what, const Error& error);

@@ -13,18 +13,18 @@ namespace anel {
 
 /// Fails with `ledger_damaged` if a folder without `.anel/ledger` contains other parts of a ledger.
 /// Also fails like LedgerFile::open().
-[[nodiscard]] Result<void> check_no_remains(const Folders& folders);
+Result<void> check_no_remains(const Folders& folders);
 
 /// Fails with `ledger_damaged` if the journal or checkpoint folder is missing.
-[[nodiscard]] Result<void> check_inner_folders(Folders& folders);
+Result<void> check_inner_folders(Folders& folders);
 
 /// Fails with `modified_externally` if `.anel/ledger` or output.txt is a copy rather than the original file.
 /// Fails with `ledger_damaged` if the manifest has lost its newest entries.
-[[nodiscard]] Result<void> check_files(const Folders& folders, const LedgerFile& file, const OutputReader& output);
+Result<void> check_files(const Folders& folders, const LedgerFile& file, const OutputReader& output);
 
 /// Fails with `ledger_damaged` if the newest segment of a live folder is a backup's partial copy. Recovery would
 /// otherwise mistake the text of all later rounds for the remains of a power cut.
-[[nodiscard]] Result<void> check_not_from_backup(const Folders& folders, const Segment& newest);
+Result<void> check_not_from_backup(const Folders& folders, const Segment& newest);
 
 /// Returns the identity that output.txt must have while `file` is the newest output file.
 [[nodiscard]] const FileIdentity& output_of(const LedgerIdentity& identity, const OutputFile& file);
@@ -33,19 +33,19 @@ namespace anel {
 /// with `modified_externally` or `ledger_damaged`, or with `folder_unusable` if the ledger was migrated.
 /// @param mark  the newest checkpoint. Read it before opening `output`, because a running ring may start a new file and
 /// checkpoint it in the meantime.
-[[nodiscard]] Result<void> check_start(const Folders& folders, const LedgerFile& file,
-                                       const std::optional<CheckpointMark>& mark, const OutputReader& output);
+Result<void> check_start(const Folders& folders, const LedgerFile& file, const std::optional<CheckpointMark>& mark,
+                         const OutputReader& output);
 
 /// Whether the folder is a replica (see features/replication). A backup of a replica does not count as one.
-[[nodiscard]] Result<bool> is_replica(const Folders& folders);
+Result<bool> is_replica(const Folders& folders);
 /// Fails with `folder_unusable` if the folder is a replica. A standalone node would write rounds that conflict with
 /// those in the replicated log.
-[[nodiscard]] Result<void> check_is_no_replica(const Folders& folders);
+Result<void> check_is_no_replica(const Folders& folders);
 
 [[nodiscard]] std::unexpected<Error> output_is_missing(const Folders& folders);
 
 /// Checks that no rotated files remain from an earlier ledger, because the new ledger will need their names.
 /// Fails with `folder_unusable` if there is one.
-[[nodiscard]] Result<void> check_no_rotated_files(const Folders& folders);
+Result<void> check_no_rotated_files(const Folders& folders);
 
 }  // namespace anel

@@ -56,31 +56,30 @@ private:
     [[nodiscard]] bool has_work() const {
         return waiting_ || catch_up_in_ || !unneeded_.empty() || !newer_outputs_.empty();
     }
-    [[nodiscard]] Result<void> catch_up(SegmentNumber newest);
+    Result<void> catch_up(SegmentNumber newest);
     /// Closes rotated files that no longer need syncing, because they were deleted or a checkpoint covers them.
     void close_rotated();
     /// Fails with `modified_externally` if the checkpoint folder was moved or replaced.
-    [[nodiscard]] Result<void> check_folder() const;
+    Result<void> check_folder() const;
     /// Verifies the end of output.txt against the journal and the previous checkpoint, so that the new checkpoint
     /// cannot record modified text as valid. Fails with `modified_externally` on a mismatch. Rotated files are checked
     /// only by readers and by verification, since damage to old text must not block new writes.
-    [[nodiscard]] Result<void> check_tail(const Walk& walk, const std::optional<CheckpointMark>& previous);
+    Result<void> check_tail(const Walk& walk, const std::optional<CheckpointMark>& previous);
     /// Reads back any text that an unreported write error could have affected (see OutputWriter::is_suspect). Returns
     /// true if the text on disk matches its checksums.
-    [[nodiscard]] Result<bool> is_stored(const Walk& walk);
+    Result<bool> is_stored(const Walk& walk);
     /// Syncs the text of the scanned rounds, first repairing it if is_stored() finds a mismatch. May fail with
     /// `sync_failed`.
-    [[nodiscard]] Result<void> store_text(const Walk& walk, const std::optional<CheckpointMark>& previous);
-    [[nodiscard]] Result<void> write(Job& job);
+    Result<void> store_text(const Walk& walk, const std::optional<CheckpointMark>& previous);
+    Result<void> write(Job& job);
     /// Completes write() after the scan. Consumes the snapshot, unless it fails with `try_again`.
-    [[nodiscard]] Result<void> finish(const Walk& walk, const std::optional<CheckpointMark>& previous,
-                                      Snapshot& snapshot);
+    Result<void> finish(const Walk& walk, const std::optional<CheckpointMark>& previous, Snapshot& snapshot);
     /// Scans from the previous checkpoint to `round`. Fails with `try_again` if part of the journal is gone, usually
     /// because another node has written a newer checkpoint.
-    [[nodiscard]] Result<Walk> walk_to(Round round, const std::optional<CheckpointMark>& previous);
-    [[nodiscard]] Result<Walk> begin_walk(const std::optional<CheckpointMark>& previous);
-    [[nodiscard]] Result<void> take_slot(Walk& walk, std::uint64_t slot, Round last);
-    [[nodiscard]] Result<void> take_gap(Walk& walk);
+    Result<Walk> walk_to(Round round, const std::optional<CheckpointMark>& previous);
+    Result<Walk> begin_walk(const std::optional<CheckpointMark>& previous);
+    Result<void> take_slot(Walk& walk, std::uint64_t slot, Round last);
+    Result<void> take_gap(Walk& walk);
 
     LedgerView view_;
     SyncThread& sync_;

@@ -39,7 +39,7 @@ public:
 
     /// Loads newly durable rounds. Fails with `ledger_damaged`, `modified_externally` or `io_failed`.
     /// Also fails like OutputReader::open_up_to().
-    [[nodiscard]] Result<void> refresh(Evidence evidence = Evidence::records);
+    Result<void> refresh(Evidence evidence = Evidence::records);
     /// Whether the folder must be reopened, because the ledger was replaced or the segment that we were reading has
     /// been deleted.
     [[nodiscard]] bool is_stale();
@@ -53,12 +53,12 @@ public:
     [[nodiscard]] Sequence last_sequence() const { return last_.last(); }
     /// Returns the offset at which the text of the known rounds ends. The last round's text may not be fully written
     /// yet. Returns nullopt if text may have been lost from the page cache and no node has repaired it yet.
-    [[nodiscard]] Result<std::optional<std::uint64_t>> text_end();
+    Result<std::optional<std::uint64_t>> text_end();
     /// Whether other readers may have seen more rounds than the last refresh found. This can happen in a replica, or
     /// during an epoch change, before the number of valid records is final.
-    [[nodiscard]] Result<bool> may_be_behind();
+    Result<bool> may_be_behind();
     /// Ensures that the messages up to `last` survive a power cut in this folder. Only a replica may need a sync.
-    [[nodiscard]] Result<void> make_durable_here(Sequence last);
+    Result<void> make_durable_here(Sequence last);
 
     /// Returns the output file that contains this round.
     [[nodiscard]] const OutputFile& file_of(Round round) const { return output().manifest().with_round(round); }
@@ -69,22 +69,22 @@ public:
         return !recent_.empty() && sequence >= recent_.front().first ? last_indexed() : Round{};
     }
     /// Returns the first intact entry in [from, to], if any.
-    [[nodiscard]] Result<std::optional<IndexEntry>> first_intact(Round from, Round to);
+    Result<std::optional<IndexEntry>> first_intact(Round from, Round to);
     /// Returns the round's text from the journal if the ring has yet to write it to the output (see classify_text). The
     /// result is valid until the next call. Returns nullopt if the text was modified or deleted externally.
     /// @param found  the bytes that the output currently has for this round
-    [[nodiscard]] Result<std::optional<std::string_view>> unwritten_text(Round round, BytesView found);
+    Result<std::optional<std::string_view>> unwritten_text(Round round, BytesView found);
     /// Closes rotated files and their indexes, because a deleted file uses disk space for as long as it is open.
     void close_files();
 
 private:
-    [[nodiscard]] Result<void> begin_at_checkpoint();
+    Result<void> begin_at_checkpoint();
     /// Fails with `try_again` if the journal was trimmed concurrently.
-    [[nodiscard]] Result<void> tail_journal(Evidence evidence);
+    Result<void> tail_journal(Evidence evidence);
     /// Returns how many slots in the newest segment are safe to read.
-    [[nodiscard]] Result<std::uint64_t> readable_slots(Evidence evidence);
-    [[nodiscard]] Result<void> take_slots(Segment& segment, std::uint64_t slots);
-    [[nodiscard]] Result<void> forget_indexed();
+    Result<std::uint64_t> readable_slots(Evidence evidence);
+    Result<void> take_slots(Segment& segment, std::uint64_t slots);
+    Result<void> forget_indexed();
     /// The last round that has to be looked up in the index.
     [[nodiscard]] Round last_indexed() const { return {last_.round.value - recent_.size()}; }
 

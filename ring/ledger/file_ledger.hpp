@@ -49,39 +49,38 @@ public:
 
     /// Opens the folder's ledger, creating it if necessary. Several nodes may call this concurrently. Fails with
     /// `folder_unusable`, `modified_externally` or `ledger_damaged`.
-    [[nodiscard]] static Result<std::unique_ptr<FileLedger>> open(const LedgerOptions& options);
+    static Result<std::unique_ptr<FileLedger>> open(const LedgerOptions& options);
     /// Creates a ledger without opening it. The caller must hold the folder lock.
-    [[nodiscard]] static Result<void> make(Folders& folders, const LedgerOptions& options);
+    static Result<void> make(Folders& folders, const LedgerOptions& options);
 
     /// Frees the space of the journal files that are only kept for reuse.
     static void remove_spares(const Folders& folders) { limit_spares(folders, 0); }
 
     [[nodiscard]] LedgerId id() const override { return file_.identity().id; }
-    [[nodiscard]] Result<History> read(Round applied) override;
-    [[nodiscard]] Result<void> check_contains(const Tip& known) override;
-    [[nodiscard]] Result<Grant> grant(Epoch highest_named) override;
-    [[nodiscard]] Result<SegmentNumber> rotate(SegmentNumber current, Round last,
-                                               std::optional<WallTime> new_output) override;
-    [[nodiscard]] Result<void> commit(SegmentNumber segment, RoundRecord&& record) override;
+    Result<History> read(Round applied) override;
+    Result<void> check_contains(const Tip& known) override;
+    Result<Grant> grant(Epoch highest_named) override;
+    Result<SegmentNumber> rotate(SegmentNumber current, Round last, std::optional<WallTime> new_output) override;
+    Result<void> commit(SegmentNumber segment, RoundRecord&& record) override;
     [[nodiscard]] std::uint64_t committed_hash() const override { return position_after(written_.header, {}).hash; }
     void sync(SegmentNumber segment, Round round, bool is_idle) override;
     void checkpoint(Snapshot snapshot) override;
     [[nodiscard]] bool has_free_space(std::size_t bytes) override;
-    [[nodiscard]] Result<SegmentState> segment_state(SegmentNumber segment) override;
-    [[nodiscard]] Result<void> refresh() override;
-    [[nodiscard]] Result<bool> has_foreign_text() override;
+    Result<SegmentState> segment_state(SegmentNumber segment) override;
+    Result<void> refresh() override;
+    Result<bool> has_foreign_text() override;
     [[nodiscard]] bool may_block() const override;
     void stop() override { is_stopping_ = true; }
 
     // --- the steps of commit() -------------------------------------------------------------------
     /// Reserves space and appends the record, without deciding it. The text is moved out of `record` only on success.
-    [[nodiscard]] Result<void> write_record(SegmentNumber segment, RoundRecord&& record);
+    Result<void> write_record(SegmentNumber segment, RoundRecord&& record);
     /// Decides the most recently written record with a compare-and-set on the segment's decided counter. Fails with
     /// `epoch_must_end` if the segment is sealed or the disk is full. Even after a failure, the record may become part
     /// of the ledger when the next epoch starts.
-    [[nodiscard]] Result<void> decide(SegmentNumber segment, Round round);
+    Result<void> decide(SegmentNumber segment, Round round);
     /// Writes the text of the round just decided to output.txt. Fails with `epoch_must_end` if the disk is full.
-    [[nodiscard]] Result<void> write_output(Round round);
+    Result<void> write_output(Round round);
 
     /// The end of the last decided round, and how full the newest output file is at that point. Available only after
     /// grant() has succeeded.
@@ -89,14 +88,12 @@ public:
         Position position;
         OutputFill fill;
     };
-    [[nodiscard]] Result<End> end();
+    Result<End> end();
     /// Whether the newest segment is unsealed and empty, and the output needs no repair. If so, a replica can keep
     /// using the segment without calling grant(), because no other node writes to its folder.
-    [[nodiscard]] Result<bool> ends_with_empty_segment();
+    Result<bool> ends_with_empty_segment();
     /// Like sync(), but blocks until the round is durable.
-    [[nodiscard]] Result<void> make_durable(SegmentNumber segment, Round round) {
-        return sync_->wait_durable(segment, round);
-    }
+    Result<void> make_durable(SegmentNumber segment, Round round) { return sync_->wait_durable(segment, round); }
     [[nodiscard]] const Folders& folders() const { return folders_; }
     [[nodiscard]] const Manifest& manifest() const { return output_.manifest(); }
     [[nodiscard]] OutputFormat format() const { return file_.identity().format; }
@@ -111,9 +108,9 @@ public:
         rotation_ = rotation;
     }
     /// Fails with `modified_externally` if the folder's path no longer leads to this ledger. Thread-safe.
-    [[nodiscard]] Result<void> check_path() const;
+    Result<void> check_path() const;
     /// Returns the error from a failed sync or checkpoint, if any. Thread-safe.
-    [[nodiscard]] Result<void> check() const { return sync_->check(); }
+    Result<void> check() const { return sync_->check(); }
 
     /// Waits for pending checkpoints. Used by tests.
     void wait_for_checkpoint() { checkpoints_->wait_idle(); }
@@ -129,7 +126,7 @@ private:
     };
     FileLedger(Folders folders, LedgerFile file, OutputWriter output, const BootId& boot,
                const OutputRotation& rotation);
-    [[nodiscard]] Result<void> start(const LedgerOptions& options);
+    Result<void> start(const LedgerOptions& options);
 
     /// True until the last step of start(), which creates the checkpoint thread.
     [[nodiscard]] bool is_starting() const { return checkpoints_ == nullptr; }
@@ -141,52 +138,52 @@ private:
     [[nodiscard]] bool is_closed(const Segment& segment) const;
     /// Calls open_newest(), and then asks the checkpoint thread to do any postponed rewriting of output text (see
     /// OutputHandover). Use this when the node may write the next checkpoint.
-    [[nodiscard]] Result<void> go_to_newest();
+    Result<void> go_to_newest();
     /// Advances to the newest segment in the journal.
-    [[nodiscard]] Result<void> open_newest();
-    [[nodiscard]] Result<void> walk_segments();
-    [[nodiscard]] Result<void> find_newest();
+    Result<void> open_newest();
+    Result<void> walk_segments();
+    Result<void> find_newest();
     /// Switches to the output file that the segment's header specifies.
-    [[nodiscard]] Result<void> enter_output(const Segment& segment);
-    [[nodiscard]] Result<void> switch_to(std::unique_ptr<Segment> segment, bool made_here);
+    Result<void> enter_output(const Segment& segment);
+    Result<void> switch_to(std::unique_ptr<Segment> segment, bool made_here);
     /// Keeps the newest `count` segments open. Closing can be slow, so the checkpoint thread closes the rest.
     void keep_segments(std::size_t count);
 
     // grant.cpp
     /// Reuses a spare if one is available, and otherwise creates a new file.
-    [[nodiscard]] Result<PreparedSegment> prepare_segment();
-    [[nodiscard]] Result<PreparedSegment> prepare_new_segment();
-    [[nodiscard]] Result<SegmentNumber> make_next(PreparedSegment prepared, Epoch epoch);
-    [[nodiscard]] Result<SegmentNumber> link_next(PreparedSegment prepared, SegmentHeader header);
+    Result<PreparedSegment> prepare_segment();
+    Result<PreparedSegment> prepare_new_segment();
+    Result<SegmentNumber> make_next(PreparedSegment prepared, Epoch epoch);
+    Result<SegmentNumber> link_next(PreparedSegment prepared, SegmentHeader header);
     /// Deletes a prepared output file that no segment refers to.
     void forget(const std::optional<OutputFile>& output);
     /// Counts and syncs the records in the sealed segment, and repairs the output for the rounds that are certain to be
     /// kept. Returns the header for the next segment.
-    [[nodiscard]] Result<SegmentHeader> complete_sealed(PreparedSegment& prepared, Epoch epoch);
+    Result<SegmentHeader> complete_sealed(PreparedSegment& prepared, Epoch epoch);
 
     // foreign_text.cpp
     /// Checks that output.txt ends at offset `end`, where `round` is about to begin. Fails with `epoch_must_end` if it
     /// is longer, and like OutputWriter::check() if it is shorter or was replaced.
-    [[nodiscard]] Result<void> check_output_end(const Segment& segment, std::uint64_t end, Round round);
-    [[nodiscard]] Result<void> cut_foreign_text(const ByteRange& text);
-    [[nodiscard]] Result<bool> look_for_foreign_text();
+    Result<void> check_output_end(const Segment& segment, std::uint64_t end, Round round);
+    Result<void> cut_foreign_text(const ByteRange& text);
+    Result<bool> look_for_foreign_text();
 
     // check_contains.cpp
-    [[nodiscard]] Result<bool> contains(const Tip& known);
+    Result<bool> contains(const Tip& known);
     [[nodiscard]] std::unexpected<Error> was_put_back(std::string_view known) const;
 
     // read.cpp
     [[nodiscard]] std::unexpected<Error> lost_after(Round round) const;
     /// Returns the segment that contains the round after `applied`, or nullopt if that segment has been trimmed.
-    [[nodiscard]] Result<std::optional<SegmentNumber>> segment_after(Round applied);
+    Result<std::optional<SegmentNumber>> segment_after(Round applied);
     /// Returns false if the journal was trimmed during the read.
-    [[nodiscard]] Result<bool> read_rounds(Round applied, SegmentNumber from, History& history);
-    [[nodiscard]] Result<void> read_segment(Segment& segment, Round applied, History& history);
+    Result<bool> read_rounds(Round applied, SegmentNumber from, History& history);
+    Result<void> read_segment(Segment& segment, Round applied, History& history);
 
     // file_ledger.cpp
     /// Checks that the segment and the ledger file still exist, and that the segment is at least `bytes` long. Fails
     /// with `modified_externally` or `epoch_must_end`.
-    [[nodiscard]] Result<void> check_names(const Segment& segment, std::uint64_t bytes) const;
+    Result<void> check_names(const Segment& segment, std::uint64_t bytes) const;
 
     Folders folders_;
     LedgerFile file_;

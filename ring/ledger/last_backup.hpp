@@ -15,8 +15,8 @@ inline constexpr const char* last_upload_file = "last-upload";
 
 /// Fails with `disk_full`, `io_failed` or `sync_failed`.
 /// @param name  one of the two files above
-[[nodiscard]] Result<void> write_backup_time(const Folders& folders, const char* name, std::chrono::sys_seconds time,
-                                             const std::optional<IndexEntry>& last = {});
+Result<void> write_backup_time(const Folders& folders, const char* name, std::chrono::sys_seconds time,
+                               const std::optional<IndexEntry>& last = {});
 /// Returns the backup's last round, if it was recorded along with the time. If the journal is lost, this keeps a salvage
 /// from reusing the rounds, sequences and offsets that the backup can still heal.
 [[nodiscard]] std::optional<IndexEntry> read_backup_end(const Folders& folders);

@@ -20,17 +20,17 @@ public:
     /// Returns the output offset at which the block begins.
     [[nodiscard]] std::uint64_t begin() const { return begin_; }
     /// Whether LastBlock::restore_if_lost() would rewrite the block.
-    [[nodiscard]] Result<bool> is_lost(OutputFormat format) const;
+    Result<bool> is_lost(OutputFormat format) const;
 
 protected:
     /// Returns the bytes that the output has in this range, or none if they cannot be read.
-    [[nodiscard]] Result<Bytes> read(std::uint64_t begin, std::uint64_t end) const;
+    Result<Bytes> read(std::uint64_t begin, std::uint64_t end) const;
     /// Whether the checkpoint's tail hash confirms these bytes.
-    [[nodiscard]] Result<bool> is_intact(BytesView block) const;
+    Result<bool> is_intact(BytesView block) const;
     /// Returns the saved copy, if it is intact.
-    [[nodiscard]] Result<std::optional<Bytes>> load() const;
+    Result<std::optional<Bytes>> load() const;
     /// Returns the saved copy if a failed write has left `found` in its place, but not after an edit.
-    [[nodiscard]] Result<std::optional<Bytes>> replacement_for(BytesView found, OutputFormat format) const;
+    Result<std::optional<Bytes>> replacement_for(BytesView found, OutputFormat format) const;
 
     const Folders& folders_;
     const OutputReader& reader_;
@@ -48,18 +48,18 @@ public:
 
     /// Makes a durable copy of the block, unless there is one or the output no longer has it. May fail with `disk_full`.
     /// Also fails like make_folder().
-    [[nodiscard]] Result<void> save();
+    Result<void> save();
     /// Deletes the copies that belong to earlier checkpoints.
-    [[nodiscard]] Result<void> trim_older();
+    Result<void> trim_older();
 
     /// Rewrites the block from its copy if a failed write has destroyed it, but leaves an edit for the caller to report.
     /// Returns true if the output now matches the checkpoint's tail hash.
-    [[nodiscard]] Result<bool> restore_if_lost(OutputFormat format);
+    Result<bool> restore_if_lost(OutputFormat format);
     /// Whether the disk has the same bytes as the page cache.
-    [[nodiscard]] Result<bool> is_stored() const;
+    Result<bool> is_stored() const;
     /// Drops the output's cached pages (see drop_cache()) without losing the block. The caller must then rewrite the
     /// text after the checkpoint.
-    [[nodiscard]] Result<void> drop_output_cache();
+    Result<void> drop_output_cache();
 
 private:
     OutputWriter& output_;

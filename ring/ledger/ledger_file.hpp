@@ -45,17 +45,17 @@ public:
 
     /// Returns nullopt if the file does not exist. Fails with `ledger_damaged`, with `io_failed`, or like
     /// check_folder_version().
-    [[nodiscard]] static Result<std::optional<LedgerFile>> open(const Folders& folders, bool writable);
+    static Result<std::optional<LedgerFile>> open(const Folders& folders, bool writable);
 
     /// Returns the id of the ledger in an open `.anel`, or nullopt if the file is missing, unreadable, damaged or a link.
     [[nodiscard]] static std::optional<LedgerId> id_at(const Folder& anel);
 
     /// Creates and syncs the file. Returns false if another node created it first.
     /// Fails with `disk_full`, `io_failed` or `sync_failed`.
-    [[nodiscard]] static Result<bool> create(const Folders& folders, const LedgerIdentity& identity);
+    static Result<bool> create(const Folders& folders, const LedgerIdentity& identity);
     /// Like create(), but replaces the existing file. No node may be running.
     /// Fails like create().
-    [[nodiscard]] static Result<void> replace(const Folders& folders, const LedgerIdentity& identity);
+    static Result<void> replace(const Folders& folders, const LedgerIdentity& identity);
 
     /// Stands in for a damaged file. Only identity() may be called on the result.
     [[nodiscard]] static LedgerFile in_memory(const LedgerIdentity& identity) {
@@ -69,7 +69,7 @@ public:
     /// Returns the file's current identity. This differs from identity().file if the file is a copy.
     [[nodiscard]] const FileIdentity& present() const { return present_; }
     /// Fails with `modified_externally` if the file was deleted or replaced.
-    [[nodiscard]] Result<void> check_name(const Folders& folders) const;
+    Result<void> check_name(const Folders& folders) const;
 
     /// Returns the highest segment number known to have been added to the journal. If the journal ends before that
     /// segment, another program has deleted files from it. After a power cut, the value may be too low but never too

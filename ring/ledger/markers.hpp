@@ -33,24 +33,24 @@ inline constexpr std::string_view unfinished_restore = "restore\n";
 /// Returns the marker's file name.
 [[nodiscard]] const char* name_of(Marker marker);
 
-[[nodiscard]] Result<bool> has_marker(const Folders& folders, Marker marker);
+Result<bool> has_marker(const Folders& folders, Marker marker);
 /// put_marker() and remove_marker() are durable and idempotent.
-[[nodiscard]] Result<void> put_marker(const Folders& folders, Marker marker, std::string_view text = {});
-[[nodiscard]] Result<void> remove_marker(const Folders& folders, Marker marker);
+Result<void> put_marker(const Folders& folders, Marker marker, std::string_view text = {});
+Result<void> remove_marker(const Folders& folders, Marker marker);
 /// Whether the marker exists and has exactly this text.
-[[nodiscard]] Result<bool> marker_has_text(const Folders& folders, Marker marker, std::string_view text);
+Result<bool> marker_has_text(const Folders& folders, Marker marker, std::string_view text);
 /// Copies any replication markers (`replica`, `newcomer` and `founder`).
-[[nodiscard]] Result<void> copy_markers(const Folders& from, const Folders& to);
+Result<void> copy_markers(const Folders& from, const Folders& to);
 
 /// Whether this folder still follows a replicated log. Running `anel repair --adopt` on such a folder would make its
 /// history diverge from the log.
-[[nodiscard]] Result<bool> is_bound_to_log(const Folders& folders);
+Result<bool> is_bound_to_log(const Folders& folders);
 /// Returns `hint.for_replica` if the folder follows a replicated log, and `hint` otherwise.
 [[nodiscard]] Hint hint_for(const Folders& folders, Hint hint);
 /// Applies hint_for() to an error from code that does not know whether the folder is a replica.
 [[nodiscard]] Error with_hint_for(const std::filesystem::path& folder, Error error);
 
 /// Fails with `folder_unusable` if the folder is marked as moved or unfinished.
-[[nodiscard]] Result<void> check_not_closed(const Folders& folders);
+Result<void> check_not_closed(const Folders& folders);
 
 }  // namespace anel

@@ -38,7 +38,6 @@ enum class MissingOutput {
 /// Fails with `folder_unusable` if there is no ledger, and with `ledger_damaged` or `modified_externally` if it is
 /// incomplete.
 /// Also fails with `io_failed`, or with `unsupported` for another format version.
-[[nodiscard]] Result<OpenedLedger> open_to_read(const KnownLedger& ledger,
-                                                MissingOutput missing = MissingOutput::refuse);
+Result<OpenedLedger> open_to_read(const KnownLedger& ledger, MissingOutput missing = MissingOutput::refuse);
 
 }  // namespace anel

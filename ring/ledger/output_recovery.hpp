@@ -24,42 +24,42 @@ public:
         : view_{view}, output_{output}, warn_{warn} {}
 
     /// Compares the output with the journal, to find out whether the next grant must check all unsynced text.
-    [[nodiscard]] Result<void> inspect(Segment& newest);
+    Result<void> inspect(Segment& newest);
     /// Whether the output may still need repair, because inspect() found that text is missing or that the machine has
     /// rebooted.
     [[nodiscard]] bool may_lack_text() const { return may_lack_text_; }
 
     /// If segment `next` starts a new output file, repairs the current output.txt before it is rotated.
-    [[nodiscard]] Result<void> recover_previous_file(const Segment& next);
+    Result<void> recover_previous_file(const Segment& next);
     /// Writes any missing text for the rounds that all candidates will keep. These end at slot `agreed` in the sealed
     /// segment `last`.
     /// @param slots  the number of records that this candidate counted
-    [[nodiscard]] Result<void> recover_agreed_text(Segment& last, std::uint64_t agreed, std::uint64_t slots);
+    Result<void> recover_agreed_text(Segment& last, std::uint64_t agreed, std::uint64_t slots);
     /// Writes the text of the slots after `agreed`. Call this only after creating the next segment, because until then
     /// another candidate could discard those rounds.
-    [[nodiscard]] Result<void> recover_last_text(Segment& last, std::uint64_t agreed, std::uint64_t slots);
+    Result<void> recover_last_text(Segment& last, std::uint64_t agreed, std::uint64_t slots);
 
     /// Fails with `modified_externally` if the last text up to round `end` in segment `last` is not in its place. A file
     /// that is too long then has an insertion, which the operator can only undo if the ring leaves it alone.
-    [[nodiscard]] Result<void> check_not_shifted(SegmentNumber last, Round end);
+    Result<void> check_not_shifted(SegmentNumber last, Round end);
     /// Saves a copy of text that is about to leave the output, and tells the operator where it is.
     /// @param confirm  see save_discarded_text()
-    [[nodiscard]] Result<void> save(const ByteRange& range, const std::function<Result<void>()>& confirm = {});
+    Result<void> save(const ByteRange& range, const std::function<Result<void>()>& confirm = {});
     /// Writes the text of a round that has just been decided. Saves any other text that has taken its place.
-    [[nodiscard]] Result<void> write_first(std::string_view text, std::uint64_t offset);
+    Result<void> write_first(std::string_view text, std::uint64_t offset);
 
 private:
     /// Like write_first(), but the text has probably been written already.
-    [[nodiscard]] Result<void> write_again(const Record& record);
-    [[nodiscard]] Result<void> save_if_foreign(std::string_view text, std::uint64_t offset);
+    Result<void> write_again(const Record& record);
+    Result<void> save_if_foreign(std::string_view text, std::uint64_t offset);
     using TextVisitor = std::function<Result<void>(std::string_view text, std::uint64_t offset)>;
     /// Calls `visit` with the expected contents of the output, including padding, from the newest checkpoint through
     /// round `end` in segment `last`.
-    [[nodiscard]] Result<void> for_each_text(SegmentNumber last, Round end, const TextVisitor& visit);
+    Result<void> for_each_text(SegmentNumber last, Round end, const TextVisitor& visit);
     /// Whether the output contains the text of all rounds since the newest checkpoint.
-    [[nodiscard]] Result<bool> has_all_text(Segment& newest);
+    Result<bool> has_all_text(Segment& newest);
     /// Writes any text that is missing between the newest checkpoint and round `end` in segment `last`.
-    [[nodiscard]] Result<void> rewrite_output(SegmentNumber last, Round end);
+    Result<void> rewrite_output(SegmentNumber last, Round end);
 
     LedgerView view_;
     OutputWriter& output_;

@@ -40,24 +40,24 @@ struct OutputSettings {
 
 /// Reads the settings. If the file is missing, returns the defaults, which never delete output. Fails with
 /// `ledger_damaged`, `unsupported` or `io_failed`.
-[[nodiscard]] Result<OutputSettings> read_settings(const Folders& folders);
+Result<OutputSettings> read_settings(const Folders& folders);
 /// Does not suggest a backup's copy, whose older limits could delete messages.
 [[nodiscard]] std::string damaged_settings_hint(const Folders& folders);
 
 /// Reads the rotation policy at startup. If the settings are damaged, the node runs without rotation and its retention
 /// thread logs a warning. Fails with `unsupported` or `io_failed`.
-[[nodiscard]] Result<OutputRotation> read_rotation(const Folders& folders);
+Result<OutputRotation> read_rotation(const Folders& folders);
 
 /// Writes and syncs a new ledger's settings, unless another node already has.
 /// Fails with `disk_full`, `io_failed` or `sync_failed`.
-[[nodiscard]] Result<void> seed_settings(const Folders& folders, const OutputSettings& settings);
+Result<void> seed_settings(const Folders& folders, const OutputSettings& settings);
 
 /// Durably replaces the settings. The new file always gets the owner and permissions of `.anel/ledger`.
 /// Writers exclude each other with lock_out_other_writers(). Readers need no lock.
 /// Fails like seed_settings().
-[[nodiscard]] Result<void> replace_settings(const Folders& folders, const OutputSettings& settings);
+Result<void> replace_settings(const Folders& folders, const OutputSettings& settings);
 
 /// Fails like seed_settings().
-[[nodiscard]] Result<void> copy_settings(const Folders& from, const Folders& to);
+Result<void> copy_settings(const Folders& from, const Folders& to);
 
 }  // namespace anel

@@ -90,7 +90,7 @@ RecordHeader encode_record(const RoundRecord& record, const Position& before, By
 [[nodiscard]] RecordHeader toggle_tag(RecordHeader header, std::uint64_t life);
 
 /// Verifies and decodes the body of a record whose header is valid. On failure, returns a description of the problem.
-[[nodiscard]] std::expected<Record, std::string> decode_record(const RecordHeader& header, BytesView bytes);
+std::expected<Record, std::string> decode_record(const RecordHeader& header, BytesView bytes);
 /// Returns a record's idempotency keys even if its text is damaged, or none if they are damaged themselves.
 [[nodiscard]] std::vector<StoredKey> decode_keys(const RecordHeader& header, BytesView bytes);
 

@@ -35,16 +35,16 @@ namespace anel {
 class RegisterFiles final : public NodeRegister {
 public:
     /// Opens or creates the register. The folder must already contain a ledger. May fail with `folder_unusable`.
-    [[nodiscard]] static Result<RegisterFiles> open(const std::filesystem::path& folder);
+    static Result<RegisterFiles> open(const std::filesystem::path& folder);
     /// Lists the live nodes without modifying anything, for use by tools.
     [[nodiscard]] static Registrations living_in(const std::filesystem::path& folder);
     /// Like living_in(), for an open `.anel`. Fails with `io_failed` if the register exists but cannot be read.
-    [[nodiscard]] static Result<Registrations> living_at(const Folder& anel);
+    static Result<Registrations> living_at(const Folder& anel);
     /// Whether any process holds a node id in this folder, even if it has not registered yet.
     [[nodiscard]] static bool has_node(const std::filesystem::path& folder);
 
-    [[nodiscard]] Result<NodeId> take_id(std::optional<NodeId> wanted) override;
-    [[nodiscard]] Result<void> register_node(const Registration& own) override;
+    Result<NodeId> take_id(std::optional<NodeId> wanted) override;
+    Result<void> register_node(const Registration& own) override;
     void deregister() override;
     [[nodiscard]] bool has_left(NodeId node, Incarnation incarnation) const override;
     const Registrations& refresh() override;
@@ -58,7 +58,7 @@ private:
     void watch_folder();
     /// Whether this node's entry still exists. The file or the whole folder may have been deleted.
     [[nodiscard]] bool is_in_place() const;
-    [[nodiscard]] Result<void> write(const File& handle, NodeId node, std::string text) const;
+    Result<void> write(const File& handle, NodeId node, std::string text) const;
     [[nodiscard]] std::optional<Registration> read(NodeId node);
 
     std::string path_;

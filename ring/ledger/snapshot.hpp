@@ -51,14 +51,14 @@ public:
     /// Takes a snapshot of all decided rounds, and starts over if the ring trims the journal or rotates the output
     /// meanwhile. `view` and `output` must outlive it.
     /// Also fails like find_untrimmed_journal(), Segment::open() or OutputReader::open_up_to().
-    [[nodiscard]] static Result<LedgerSnapshot> take(const LedgerView& view, OutputReader& output);
+    static Result<LedgerSnapshot> take(const LedgerView& view, OutputReader& output);
     /// Like the above, but the snapshot keeps the ledger.
-    [[nodiscard]] static Result<LedgerSnapshot> take(OpenedLedger ledger);
+    static Result<LedgerSnapshot> take(OpenedLedger ledger);
     /// Creates a snapshot that ends with a checkpoint, for a ledger whose journal cannot be used.
     LedgerSnapshot(const LedgerView& view, OutputReader& output, std::optional<CheckpointMark> mark);
 
     /// Leaves out the rounds that are not on disk yet, which a power cut could undo.
-    [[nodiscard]] Result<void> keep_durable_rounds();
+    Result<void> keep_durable_rounds();
     /// Leaves out the rounds after `last`, which must not precede the newest segment.
     void keep_rounds_up_to(Round last);
 
@@ -70,12 +70,12 @@ public:
     [[nodiscard]] bool has_checkpoint() const { return has_checkpoint_; }
     /// Reads the sessions at mark(). If they are damaged, returns an older checkpoint, if there is one.
     /// Also fails like newest_checkpoint().
-    [[nodiscard]] Result<std::optional<Checkpoint>> checkpoint() const;
+    Result<std::optional<Checkpoint>> checkpoint() const;
 
     /// The position before the journal's first padding or round.
     [[nodiscard]] const Position& journal_begin() const { return journal_begin_; }
     /// The position after the last round.
-    [[nodiscard]] Result<Position> end() const;
+    Result<Position> end() const;
     /// 0 if there is no segment yet.
     [[nodiscard]] SegmentNumber newest_segment() const;
     /// Whether the machine has rebooted since the last epoch began, so that unsynced text may be lost.
@@ -85,19 +85,19 @@ public:
 
     enum class From { journal_begin, checkpoint };
     /// Visits what the journal says that the output must contain, in order.
-    [[nodiscard]] Result<void> walk_journal(const JournalVisitor& visitor, From from = From::journal_begin) const;
+    Result<void> walk_journal(const JournalVisitor& visitor, From from = From::journal_begin) const;
     /// Returns where an output file ends, or `limit` if that comes first.
     [[nodiscard]] TextEnd end_of(const OutputFile& file, const TextEnd& limit) const;
     /// Visits the checksums of one output file up to `until`, without reading any text. See walk_index().
     /// @param from  the end of a round; the parts before it are skipped
-    [[nodiscard]] Result<void> for_each_part(const OutputFile& file, const TextEnd& until, const IndexVisitor& visitor,
-                                             const TextEnd& from = {}) const;
+    Result<void> for_each_part(const OutputFile& file, const TextEnd& until, const IndexVisitor& visitor,
+                               const TextEnd& from = {}) const;
     /// Returns the first intact entry in [from, to] as readers see it, if any.
-    [[nodiscard]] Result<std::optional<IndexEntry>> first_intact(Round from, Round to) const;
+    Result<std::optional<IndexEntry>> first_intact(Round from, Round to) const;
     /// Returns a round's entry according to the journal alone, if that has an intact one.
     [[nodiscard]] std::optional<IndexEntry> journal_entry(Round round) const;
     /// Like journal_entry() for the last round, but reads only that round's header.
-    [[nodiscard]] Result<std::optional<IndexEntry>> last_entry() const;
+    Result<std::optional<IndexEntry>> last_entry() const;
 
     /// Closes the rotated files and their indexes. They are reopened on demand.
     void close_rotated_files() const;
@@ -105,25 +105,24 @@ public:
     void close_journal();
 
     // --- snapshot_files.cpp. Those that write can also fail with `disk_full` or `sync_failed` ------
-    [[nodiscard]] Result<std::vector<JournalFile>> journal_files() const;
+    Result<std::vector<JournalFile>> journal_files() const;
     /// @param earlier_gaps  checksums to add, of text that the copy still has but this ledger has deleted
-    [[nodiscard]] Result<void> copy_checkpoint(const Folders& to, std::span<const TextSum> earlier_gaps = {}) const;
+    Result<void> copy_checkpoint(const Folders& to, std::span<const TextSum> earlier_gaps = {}) const;
     /// Copies the manifest and the indexes. Call this before copying the text. Retention deletes an output file before
     /// its index, so every copied file then has an index.
     /// Also fails like make_folder().
-    [[nodiscard]] Result<void> copy_indexes(const Folders& to) const;
+    Result<void> copy_indexes(const Folders& to) const;
     /// Copies `.anel/ledger`, which must come last.
-    [[nodiscard]] Result<void> copy_ledger_file(const Folders& to) const;
+    Result<void> copy_ledger_file(const Folders& to) const;
 
 private:
-    [[nodiscard]] static Result<LedgerSnapshot> try_to_take(const LedgerView& view, OutputReader& output);
-    [[nodiscard]] Result<void> hold_newest_file();
-    [[nodiscard]] Result<std::uint64_t> slots_of(const Segment& segment) const;
-    [[nodiscard]] Result<void> walk_segment(Segment& segment, const JournalVisitor& visitor, Round after,
-                                            IndexEntry& entry) const;
+    static Result<LedgerSnapshot> try_to_take(const LedgerView& view, OutputReader& output);
+    Result<void> hold_newest_file();
+    Result<std::uint64_t> slots_of(const Segment& segment) const;
+    Result<void> walk_segment(Segment& segment, const JournalVisitor& visitor, Round after, IndexEntry& entry) const;
     [[nodiscard]] IndexEntry entry_after(IndexEntry before, const RecordHeader& header) const;
-    [[nodiscard]] Result<void> load_entries() const;
-    [[nodiscard]] Result<void> for_each_recent_part(const ByteRange& text, const IndexVisitor& visitor) const;
+    Result<void> load_entries() const;
+    Result<void> for_each_recent_part(const ByteRange& text, const IndexVisitor& visitor) const;
 
     std::unique_ptr<OpenedLedger> own_;  ///< null if the caller owns the ledger
     LedgerView view_;

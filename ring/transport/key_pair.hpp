@@ -19,7 +19,7 @@ struct KeyPair {
 };
 
 /// Fails with `bad_configuration` if libzmq was built without CURVE.
-[[nodiscard]] inline Result<KeyPair> new_key_pair() {
+inline Result<KeyPair> new_key_pair() {
     constexpr std::size_t text_bytes = 41;
     std::array<char, text_bytes> public_key{};
     std::array<char, text_bytes> secret{};

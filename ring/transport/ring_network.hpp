@@ -19,7 +19,7 @@ public:
 
     /// Returns what the last Transport::wait() brought from other nodes, without the messages from strangers.
     /// @param is_register_ready  true if the register's descriptor is readable
-    [[nodiscard]] Result<std::vector<Input>> receive(bool is_register_ready);
+    Result<std::vector<Input>> receive(bool is_register_ready);
     /// Performs an action on a socket or on the register, and ignores any other.
     [[nodiscard]] ActionOutcome perform(const Action& action, Instant now);
 
@@ -30,7 +30,7 @@ public:
 
 private:
     /// Registers this node so that the others can find it, and then finds them.
-    [[nodiscard]] Result<LivingNodes> register_and_read();
+    Result<LivingNodes> register_and_read();
     /// Returns true for a control message whose sender is not a live node of this ring.
     [[nodiscard]] bool is_from_stranger(const Input& input);
 

@@ -42,8 +42,7 @@ class Transport {
 public:
     /// Opens the client port and the control port. Fails with `address_in_use`, or with `bad_configuration` for any
     /// other bind error.
-    [[nodiscard]] static Result<std::unique_ptr<Transport>> open(zmq::context_t& context,
-                                                                 const TransportOptions& options);
+    static Result<std::unique_ptr<Transport>> open(zmq::context_t& context, const TransportOptions& options);
 
     /// Returns this node's current registry entry.
     [[nodiscard]] Registration registration() const;
@@ -58,7 +57,7 @@ public:
 
     /// Updates the client keys. After an error, the client port stays closed until a later call succeeds.
     /// Fails like PublicPort::set_client_keys().
-    [[nodiscard]] Result<void> set_client_keys(const ClientKeys& keys);
+    Result<void> set_client_keys(const ClientKeys& keys);
 
     /// Whether clients without a key are refused.
     [[nodiscard]] bool keys_needed() const { return clients_.keys_needed(); }

@@ -67,7 +67,7 @@ private:
     /// What this node is given. It may not be what its ledger stores.
     [[nodiscard]] OutputSettings given_settings() const;
     void live();
-    [[nodiscard]] Result<void> run_cycle();
+    Result<void> run_cycle();
     Actions step_core(const Input& input) override;
     /// Leaves the ring as aneld does when its own disk is full or has hung. The process restarts a while later.
     void pause();
@@ -84,10 +84,10 @@ private:
     [[nodiscard]] LivingNodes living_nodes() const;
 
     // host_ledger.cpp
-    [[nodiscard]] Result<History> open_ledger();
+    Result<History> open_ledger();
     void start_driver();
-    [[nodiscard]] Result<void> open_folder();
-    [[nodiscard]] Result<void> open_log();
+    Result<void> open_folder();
+    Result<void> open_log();
     void close_ledger();
     Result<void> check_folder() override;
     /// Receives what the ledger's threads deliver.

@@ -57,7 +57,7 @@ class Client {
 public:
     /// Starts connecting. Returns `cannot_start` if the options are invalid, or if the process has run out of file
     /// descriptors or threads.
-    [[nodiscard]] static Expected<Client> open(Options options);
+    static Expected<Client> open(Options options);
     Client(Client&&) noexcept = default;
     Client& operator=(Client&&) noexcept = default;
     /// Unless close() was called, waits up to 10 s for the pending acks, and then closes the client. If any message had
@@ -87,14 +87,13 @@ public:
     /// Pushes one message and passes its outcome to `callback`, which runs once on the client's thread. The callback
     /// may push more messages, but those pushes do not block when the window is full.
     /// @return the message's ordinal, or Refused, in which case the callback is not called.
-    [[nodiscard]] std::expected<Ordinal, Refused> push(std::string_view payload, Timestamp timestamp,
-                                                       Callback callback);
+    std::expected<Ordinal, Refused> push(std::string_view payload, Timestamp timestamp, Callback callback);
     /// Like push(), but without a callback. Only Options::on_settled reports the outcome.
-    [[nodiscard]] std::expected<Ordinal, Refused> post(std::string_view payload, Timestamp timestamp);
+    std::expected<Ordinal, Refused> post(std::string_view payload, Timestamp timestamp);
     /// Posts several messages at once. This is the most efficient way to send, because the window is checked only once.
     /// It stops at the first message that is too large; post that message on its own to get the error. For an empty
     /// span, count() is 0.
-    [[nodiscard]] std::expected<Taken, Refused> post(std::span<const std::string_view> payloads, Timestamp timestamp);
+    std::expected<Taken, Refused> post(std::span<const std::string_view> payloads, Timestamp timestamp);
 
     /// These overloads use the current time as the timestamp.
     [[nodiscard]] Outcome send(std::string_view payload, std::chrono::milliseconds timeout) {
@@ -105,20 +104,18 @@ public:
         return send(payload, timestamp_now(), timeout, idempotency_key);
     }
     [[nodiscard]] std::future<Outcome> push(std::string_view payload) { return push(payload, timestamp_now()); }
-    [[nodiscard]] std::expected<Ordinal, Refused> push(std::string_view payload, Callback callback) {
+    std::expected<Ordinal, Refused> push(std::string_view payload, Callback callback) {
         return push(payload, timestamp_now(), std::move(callback));
     }
-    [[nodiscard]] std::expected<Ordinal, Refused> post(std::string_view payload) {
-        return post(payload, timestamp_now());
-    }
-    [[nodiscard]] std::expected<Taken, Refused> post(std::span<const std::string_view> payloads) {
+    std::expected<Ordinal, Refused> post(std::string_view payload) { return post(payload, timestamp_now()); }
+    std::expected<Taken, Refused> post(std::span<const std::string_view> payloads) {
         return post(payloads, timestamp_now());
     }
 
     /// Waits until there is room in the window or the client has stopped. Returns false on timeout.
     [[nodiscard]] bool wait_for_capacity(std::chrono::milliseconds timeout);
     /// Waits until the outcome of every message is known, even if it is a failure. Fails with `timeout` or `forked`.
-    [[nodiscard]] Expected<void> flush(std::chrono::milliseconds timeout);
+    Expected<void> flush(std::chrono::milliseconds timeout);
     /// Flushes, ends the session if `on_close` requests it, and stops the background thread. Remaining messages are
     /// reported as Unknown if they were sent, and as Refused otherwise.
     /// @return true if every message became Durable or Refused before the timeout, and none was Lost. With

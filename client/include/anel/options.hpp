@@ -69,6 +69,6 @@ struct Options {
 
 /// Parses a comma-separated list of "host:port" or "[v6]:port" addresses, each with an optional "tcp://" prefix. A port
 /// range such as "host:5001..5005" expands to one address per port. Returns `cannot_start` if the list is invalid.
-[[nodiscard]] Expected<std::vector<std::string>> parse_nodes(const std::string& text);
+Expected<std::vector<std::string>> parse_nodes(const std::string& text);
 
 }  // namespace anel::client

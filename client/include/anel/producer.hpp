@@ -55,7 +55,7 @@ class Producer {
 public:
     /// Does not connect until resume() is called. `options.client_id` identifies the producer, and must be the same in
     /// every run. Returns `cannot_start` if the options are invalid, or if the id or `save_state` is missing.
-    [[nodiscard]] static Expected<Producer> open(Options options, ProducerOptions producer_options);
+    static Expected<Producer> open(Options options, ProducerOptions producer_options);
     Producer(Producer&&) noexcept = default;
     Producer& operator=(Producer&&) noexcept = default;
     /// Unless close() was called, waits up to 10 s for the pending acks, and warns of the rest, as a Client does.
@@ -73,30 +73,29 @@ public:
     /// - `other_history`: a backup or a snapshot was restored, and messages covered by the saved state are gone.
     /// - `conflict`: another process has used the client id, the state is missing, or the state or ledger is outdated.
     /// - `state_damaged`, `state_newer`, `state_stale`, `state_not_saved`, `cannot_start`, `wrong_name`, `needs_key`, `forked`.
-    [[nodiscard]] Expected<std::uint64_t> resume(std::chrono::milliseconds timeout);
+    Expected<std::uint64_t> resume(std::chrono::milliseconds timeout);
 
     /// Queues a message without waiting for its ack. Options::when_full controls whether a full window blocks the call.
     /// @param number  the previous message's number plus one; initially, the result of resume() plus one
     /// @param timestamp  the sort key within a round; by convention, microseconds since 1970
     /// @return the message's ordinal, as Options::on_settled reports it. Fails with `out_of_order`, `too_large`,
     /// `would_block`, `closed` before resume(), or the error of ended(). After a failure, use the same number again.
-    [[nodiscard]] std::expected<Ordinal, Refused> post(std::uint64_t number, std::string_view payload,
-                                                       Timestamp timestamp);
+    std::expected<Ordinal, Refused> post(std::uint64_t number, std::string_view payload, Timestamp timestamp);
     /// Queues several messages, numbered from `first`, and stops at the first one that is too large.
     /// @return the messages that were queued, or the error of the first one.
-    [[nodiscard]] std::expected<Taken, Refused> post(std::uint64_t first, std::span<const std::string_view> payloads,
-                                                     Timestamp timestamp);
+    std::expected<Taken, Refused> post(std::uint64_t first, std::span<const std::string_view> payloads,
+                                       Timestamp timestamp);
     /// These overloads use the current time as the timestamp.
-    [[nodiscard]] std::expected<Ordinal, Refused> post(std::uint64_t number, std::string_view payload) {
+    std::expected<Ordinal, Refused> post(std::uint64_t number, std::string_view payload) {
         return post(number, payload, timestamp_now());
     }
-    [[nodiscard]] std::expected<Taken, Refused> post(std::uint64_t first, std::span<const std::string_view> payloads) {
+    std::expected<Taken, Refused> post(std::uint64_t first, std::span<const std::string_view> payloads) {
         return post(first, payloads, timestamp_now());
     }
     /// Waits until there is room in the window or the producer has stopped. Returns false on timeout.
     [[nodiscard]] bool wait_for_capacity(std::chrono::milliseconds timeout);
     /// Waits until all messages are durable. Fails with `timeout`, `closed` before resume(), or the error of ended().
-    [[nodiscard]] Expected<void> flush(std::chrono::milliseconds timeout);
+    Expected<void> flush(std::chrono::milliseconds timeout);
     /// Flushes, and stops the producer. The next run finds out whether the unacked messages were stored.
     /// @return true if flush() succeeded
     bool close(std::chrono::milliseconds timeout);

@@ -81,18 +81,18 @@ struct Unreadable : ClientError {
 class Reader {
 public:
     /// Creates a reader without connecting to a node. Returns `cannot_start` if the options are invalid.
-    [[nodiscard]] static Expected<Reader> open(const ReaderOptions& options);
+    static Expected<Reader> open(const ReaderOptions& options);
     Reader(Reader&&) noexcept = default;
     Reader& operator=(Reader&&) noexcept = default;
     ~Reader() = default;
 
     /// Returns the next message, or nullopt on timeout. After a timeout, check last_error() to see if the nodes are
     /// reachable. Unreadable lists the errors.
-    [[nodiscard]] std::expected<std::optional<ReadMessage>, Unreadable> next(std::chrono::milliseconds timeout);
+    std::expected<std::optional<ReadMessage>, Unreadable> next(std::chrono::milliseconds timeout);
     /// Marks all messages returned so far as processed, by committing the reader's cursor. Call this before closing a
     /// named reader, or the next run will receive the last few messages again. Returns false if the commit was not
     /// confirmed within `timeout`. Unreadable lists the errors.
-    [[nodiscard]] std::expected<bool, Unreadable> done(std::chrono::milliseconds timeout);
+    std::expected<bool, Unreadable> done(std::chrono::milliseconds timeout);
     /// Returns `unreachable` after a connection or commit error, `forked`, or nullopt if the reader is healthy.
     [[nodiscard]] std::optional<ClientError> last_error() const;
 

@@ -56,12 +56,11 @@ public:
     /// Fails with `malformed`, `too_large` or `unsupported`, and a one-line message for the sender.
     /// @param bytes_max  the size limit after decompression
     /// @param sender  the name that the idempotency key belongs to
-    [[nodiscard]] static Result<Body> parse(std::string body, BodyFormat format, std::size_t bytes_max,
-                                            std::string_view sender = {});
+    static Result<Body> parse(std::string body, BodyFormat format, std::size_t bytes_max, std::string_view sender = {});
 
     /// Returns the next batch. Lines and elements longer than `message_bytes` are split. Fails with `too_large` if the
     /// body is a single message that exceeds the limit.
-    [[nodiscard]] Result<Batch> take(std::size_t message_bytes);
+    Result<Batch> take(std::size_t message_bytes);
     [[nodiscard]] bool is_taken() const { return taken_ == text_.size() && !long_.has_more(); }
     /// Reports how many messages the ledger has for the last batch. An earlier attempt may have stored it under another
     /// size limit, so this shows whether a long event was stored whole, or its other pieces must follow.
@@ -89,7 +88,7 @@ private:
     };
     void set_key(std::string_view body, const BodyFormat& format, std::string_view sender);
     /// Checks and converts the text of a body that is split.
-    [[nodiscard]] Result<void> set_text(std::string body, const BodyFormat& format, std::size_t bytes_max);
+    Result<void> set_text(std::string body, const BodyFormat& format, std::size_t bytes_max);
     /// Adds as much of the event, starting at byte `from`, as belongs in one batch. Returns where that ends.
     std::size_t add_pieces(Batch& batch, std::string_view event, Trim trim, std::size_t from,
                            std::size_t message_bytes);

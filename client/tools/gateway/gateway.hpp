@@ -18,7 +18,7 @@ struct GatewayOptions {
 class Gateway {
 public:
     /// Listens, and connects to the ring in the background. Fails with `address_in_use` or `bad_configuration`.
-    [[nodiscard]] Result<void> start(GatewayOptions options);
+    Result<void> start(GatewayOptions options);
     /// Serves until signalled(), and then finishes the pending requests.
     void run();
 
@@ -32,7 +32,7 @@ private:
     [[nodiscard]] HttpRoute route(const HttpRequest& request);
     [[nodiscard]] HttpResponse page(const HttpRequest& request);
     [[nodiscard]] bool accepts_upload() const;
-    [[nodiscard]] std::expected<std::string, HttpResponse> sender_of(const HttpRequest& request);
+    std::expected<std::string, HttpResponse> sender_of(const HttpRequest& request);
     [[nodiscard]] HttpResponse metrics();
     void count_answer(const std::string& address, const std::string& sender, const HttpResponse& answer);
     void count_stored(const PostedRequest& request, std::uint64_t messages);

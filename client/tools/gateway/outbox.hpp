@@ -81,7 +81,7 @@ private:
         HeldList keyed{};  ///< requests with a key that have a part in flight
     };
 
-    [[nodiscard]] client::Expected<Sender*> sender_named(const std::string& name);
+    client::Expected<Sender*> sender_named(const std::string& name);
     [[nodiscard]] static Held* find_original(Sender& sender, const Body& body);
     [[nodiscard]] bool make_room_for_waiter();
     void push_waiting(Sender& sender);

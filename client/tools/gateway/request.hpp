@@ -10,7 +10,7 @@ namespace anel::command {
 [[nodiscard]] std::string token_of(const HttpRequest& request);
 
 /// Returns the body's format, or an error response if the request cannot post messages.
-[[nodiscard]] std::expected<BodyFormat, HttpResponse> body_format_of(const HttpRequest& request);
+std::expected<BodyFormat, HttpResponse> body_format_of(const HttpRequest& request);
 
 /// Whether the URL has `sequences=all`.
 [[nodiscard]] bool wants_all_sequences(const HttpRequest& request);

@@ -14,11 +14,11 @@ class Tokens {
 public:
     /// Fails with `bad_configuration` if the file is unreadable, contains an invalid line, or has no tokens.
     /// @param name_bytes_max  the longest name that fits in a client id
-    [[nodiscard]] static Result<Tokens> load(const std::string& file, std::size_t name_bytes_max);
+    static Result<Tokens> load(const std::string& file, std::size_t name_bytes_max);
 
     /// Returns the token's name, or nullopt if it is unknown. Reloads the file, so changes apply immediately. Invalid
     /// lines are logged and skipped. Fails if the file is unreadable.
-    [[nodiscard]] Result<std::optional<std::string>> name_of(std::string_view token);
+    Result<std::optional<std::string>> name_of(std::string_view token);
     [[nodiscard]] bool has_name(const std::string& name) const;
 
 private:
@@ -30,7 +30,7 @@ private:
     Tokens(const std::string& file, std::size_t name_bytes_max) : file_{file}, name_bytes_max_{name_bytes_max} {}
     /// Reloads the file if it has changed, and returns any errors found while doing so.
     [[nodiscard]] std::vector<std::string> reload();
-    [[nodiscard]] Result<Entry> parse_line(std::string_view line) const;
+    Result<Entry> parse_line(std::string_view line) const;
 
     ReloadedFile file_;
     std::size_t name_bytes_max_;

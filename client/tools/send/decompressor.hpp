@@ -21,7 +21,7 @@ public:
 
     /// Decompresses until `input` is used up or `text` is full, and advances both spans. Returns the library's message
     /// if the data is corrupt.
-    [[nodiscard]] std::expected<void, std::string> run(std::span<char>& input, std::span<char>& text);
+    std::expected<void, std::string> run(std::span<char>& input, std::span<char>& text);
     /// Returns whether the data so far forms a complete archive.
     [[nodiscard]] bool is_complete() const { return is_complete_; }
 
@@ -29,7 +29,7 @@ protected:
     Decompressor() = default;
 
     /// Calls the library once. Returns whether a gzip member or a zstd frame has ended.
-    [[nodiscard]] virtual std::expected<bool, std::string> step(std::span<char>& input, std::span<char>& text) = 0;
+    virtual std::expected<bool, std::string> step(std::span<char>& input, std::span<char>& text) = 0;
 
 private:
     bool has_more_text_ = false;  ///< the library may still have buffered output
@@ -38,6 +38,6 @@ private:
 
 /// Decompresses data in memory. Fails with `malformed` if the data is corrupt or truncated, or with `too_large` if the
 /// output exceeds `bytes_max`.
-[[nodiscard]] Result<std::string> decompress(Compression compression, std::span<char> input, std::size_t bytes_max);
+Result<std::string> decompress(Compression compression, std::span<char> input, std::size_t bytes_max);
 
 }  // namespace anel::command

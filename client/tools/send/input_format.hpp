@@ -29,7 +29,7 @@ struct InputFormat {
 [[nodiscard]] std::optional<InputFormat> format_of(std::string_view beginning);
 
 /// Fails with `unsupported` if the input has a magic number, which shows that its lines would be garbage.
-[[nodiscard]] Result<void> check_is_text(std::string_view beginning, std::string_view name);
+Result<void> check_is_text(std::string_view beginning, std::string_view name);
 
 /// Prints a warning, once in each run, if the lines are not UTF-8.
 void warn_unless_utf8(std::string_view lines, std::string_view name);

@@ -44,37 +44,37 @@ public:
     };
     /// Creates a reader for `--resume`, starting at the descriptor's current offset. Also fails like
     /// UnpackedInput::of_input().
-    [[nodiscard]] static Result<LineReader> of_input(File file, Wanted wanted);
+    static Result<LineReader> of_input(File file, Wanted wanted);
     /// Creates a reader for `--follow`, starting at offset 0. Archives are decompressed.
     /// Also fails with `unsupported` for an unknown compression format.
-    [[nodiscard]] static Result<LineReader> of_log(File file, Wanted wanted);
+    static Result<LineReader> of_log(File file, Wanted wanted);
     /// Treats an uncompressed file as if it ended at this offset.
     void limit_to(std::uint64_t bytes) { limit_ = bytes; }
 
     /// Skips the part of `file` that is already in the ledger, and returns whether its hash still matches. The reader
     /// must not be past `file.position_bytes()`.
-    [[nodiscard]] Result<bool> pass_counted(const FileEntry& file);
+    Result<bool> pass_counted(const FileEntry& file);
     /// These functions advance to the given line count or byte offset. They return false if the source is too short.
-    [[nodiscard]] Result<bool> pass_lines(std::uint64_t lines);
-    [[nodiscard]] Result<bool> pass_bytes(std::uint64_t bytes);
+    Result<bool> pass_lines(std::uint64_t lines);
+    Result<bool> pass_bytes(std::uint64_t bytes);
     /// Like pass_bytes(), but faster because it does not count lines. Call pass_counted() to restore the line count.
-    [[nodiscard]] Result<bool> skip_to(std::uint64_t bytes);
+    Result<bool> skip_to(std::uint64_t bytes);
 
     /// Buffers up to a megabyte of available data, or more if take() has found a longer line.
     /// @param wait  how long to wait if a stream has no data
     /// @return whether a stream produced more data
-    [[nodiscard]] Result<bool> fill(std::chrono::milliseconds wait = {});
+    Result<bool> fill(std::chrono::milliseconds wait = {});
     /// Like fill(), but skips holes (runs of zero bytes), and stops before any zeros at the end of the file. Each call
     /// skips at most a few megabytes.
     /// @param text_bytes  where the file's data ended before this call
     /// @return true if the buffer holds only a partial line that is followed by a hole
-    [[nodiscard]] Result<bool> fill_without_zeros(std::uint64_t text_bytes);
+    Result<bool> fill_without_zeros(std::uint64_t text_bytes);
     /// Returns complete lines from the buffer, or one piece of a line. The input file is synced first, so that a power
     /// failure cannot remove lines from it that we have already sent.
     /// @param prefix  put before each line; at most half of `message_bytes`
-    [[nodiscard]] Result<ReadLines> take(std::size_t message_bytes, std::string_view prefix = {});
+    Result<ReadLines> take(std::size_t message_bytes, std::string_view prefix = {});
     /// Returns the remainder of the buffer after take() as one message.
-    [[nodiscard]] Result<ReadLines> take_rest(std::size_t message_bytes, std::string_view prefix = {});
+    Result<ReadLines> take_rest(std::size_t message_bytes, std::string_view prefix = {});
 
     /// Frees the buffer of a plain file. rest() is empty until the next fill().
     void release_buffer();
@@ -110,16 +110,16 @@ private:
     LineReader(File file, Wanted wanted);
 
     [[nodiscard]] bool is_text() const { return wanted_.separator == '\n'; }
-    [[nodiscard]] Result<void> begin_text();
+    Result<void> begin_text();
     [[nodiscard]] std::string_view last_bytes() const;
-    [[nodiscard]] Result<bool> fill_from_file();
-    [[nodiscard]] Result<bool> fill_from_stream(std::chrono::milliseconds wait);
-    [[nodiscard]] Result<bool> need(std::size_t bytes);
-    [[nodiscard]] Result<bool> pass_begun(const SavedBatch& batch, std::uint64_t messages);
-    [[nodiscard]] Result<ReadLines> give(ReadLines lines, std::size_t bytes, std::uint64_t whole_lines);
+    Result<bool> fill_from_file();
+    Result<bool> fill_from_stream(std::chrono::milliseconds wait);
+    Result<bool> need(std::size_t bytes);
+    Result<bool> pass_begun(const SavedBatch& batch, std::uint64_t messages);
+    Result<ReadLines> give(ReadLines lines, std::size_t bytes, std::uint64_t whole_lines);
     [[nodiscard]] bool is_after_piece() const;
     [[nodiscard]] bool needs_mark(std::size_t piece_bytes) const;
-    [[nodiscard]] Result<ReadLines> give_piece(std::string_view piece, PieceEnd end, std::string_view prefix);
+    Result<ReadLines> give_piece(std::string_view piece, PieceEnd end, std::string_view prefix);
     void add_prefix(std::string_view prefix, std::vector<std::string_view>& messages);
     void consume(std::size_t bytes, std::uint64_t lines);
 
@@ -152,6 +152,6 @@ private:
 /// Finds the size of a file without its trailing zeros. Initialize `bytes` to the file size; it is updated in place.
 /// Each call skips sparse regions and reads at most 16 MiB. Returns false if another call is needed.
 /// Fails with `io_failed`.
-[[nodiscard]] Result<bool> trim_zeros(const File& file, std::uint64_t& bytes);
+Result<bool> trim_zeros(const File& file, std::uint64_t& bytes);
 
 }  // namespace anel::command

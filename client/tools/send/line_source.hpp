@@ -26,16 +26,16 @@ public:
     /// Advances to the first message that is not in the ledger. The caller must first update the state with
     /// SendState::settle() and drop_batches(). Fails with `bad_configuration` if the input differs from the data that
     /// was sent before.
-    [[nodiscard]] virtual Result<void> catch_up() = 0;
+    virtual Result<void> catch_up() = 0;
     /// Returns the next batch, waiting at most `wait`. The batch may be empty.
     /// Also fails with `bad_configuration` if the input of `--resume` was changed while it was being read.
-    [[nodiscard]] virtual Result<ReadLines> next(std::size_t piece_bytes, std::chrono::milliseconds wait) = 0;
+    virtual Result<ReadLines> next(std::size_t piece_bytes, std::chrono::milliseconds wait) = 0;
     /// Called instead of next() while the ring is not accepting messages.
     virtual void keep_up() {}
     /// Tells an unbounded source to stop once it has delivered its current contents.
     virtual void stop() {}
     /// Returns true when the source is exhausted, or an error if it ended with unsent data.
-    [[nodiscard]] virtual Result<bool> has_ended() const { return false; }
+    virtual Result<bool> has_ended() const { return false; }
     /// Returns whether the last message was an unterminated line, which line counts do not include.
     [[nodiscard]] virtual bool has_given_unterminated_line() const { return false; }
     /// Returns the number of possible losses reported so far.
@@ -44,7 +44,7 @@ public:
 
 /// Opens the input for `--resume`, which is a file or standard input. The state must outlive the source.
 /// Fails with `bad_configuration` if the input cannot be opened, or like LineReader::of_input().
-[[nodiscard]] Result<std::unique_ptr<LineSource>> open_one_source(const SendOptions& options, SendState& state);
+Result<std::unique_ptr<LineSource>> open_one_source(const SendOptions& options, SendState& state);
 
 /// Builds the error for a sender that cannot determine where to resume.
 /// @param ways  describes the `--restart-at` values that may help
@@ -66,7 +66,7 @@ inline void count_up_to(const Prefix& position, FileEntry& file) {
 
 /// Skips the lines before the one given with `--restart-at N`.
 /// Fails with `bad_configuration` if the input has too few lines, or like LineReader::pass_lines().
-[[nodiscard]] inline Result<void> skip_named_lines(LineReader& reader, SendState& state, std::uint64_t key) {
+inline Result<void> skip_named_lines(LineReader& reader, SendState& state, std::uint64_t key) {
     if (!ANEL_TRY(reader.pass_lines(state.skip_lines))) {
         return refuse_to_guess(fmt::format("--restart-at {} was given, but {} has only {}", state.skip_lines + 1,
                                            reader.name(), plural(reader.position().lines, "line")),

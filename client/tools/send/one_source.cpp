@@ -34,7 +34,7 @@ public:
         return lines;
     }
 
-    [[nodiscard]] Result<bool> has_ended() const override {
+    Result<bool> has_ended() const override {
         if (has_ended_ && reader_.is_partial_archive()) return truncated_archive(reader_.name());
         if (!has_ended_ || reader_.rest().empty()) return has_ended_;
         return failure(ErrorCode::io_failed,

@@ -50,14 +50,14 @@ struct SendOptions {
 
 /// Returns the client options that all modes share. They make push() fail instead of blocking when the queue is full.
 /// Fails with `bad_configuration` if `--nodes` is invalid, or with `folder_unusable` while finding the local nodes.
-[[nodiscard]] Result<client::Options> client_options(const SendOptions& options);
+Result<client::Options> client_options(const SendOptions& options);
 
 /// Sends the entire input, and returns the exit status.
 /// Fails like client_options().
-[[nodiscard]] Result<int> send_plainly(const SendOptions& options);
+Result<int> send_plainly(const SendOptions& options);
 /// Implements `--pull`, which runs until a signal arrives. Returns the exit status.
 /// Fails like client_options().
-[[nodiscard]] Result<int> send_pulled(const SendOptions& options);
+Result<int> send_pulled(const SendOptions& options);
 /// Implements `--resume` and `--follow`, which skip the lines sent by earlier runs, and `--dry-run`. This is optional, so
 /// it is in `anel-extras`. Returns the exit status.
 [[nodiscard]] int send_resuming(const SendOptions& options);

@@ -167,6 +167,6 @@ struct SendState {
 [[nodiscard]] std::string line_of_state(const SendState& state, const std::set<std::uint64_t>& keys);
 /// Applies one line from line_of_state(), without its newline, to `state`.
 /// Returns false if the line is torn or invalid. Fails with `unsupported` if a newer version wrote it.
-[[nodiscard]] Result<bool> apply_line(std::string_view line, SendState& state);
+Result<bool> apply_line(std::string_view line, SendState& state);
 
 }  // namespace anel::command

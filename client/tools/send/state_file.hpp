@@ -17,17 +17,17 @@ class StateFile {
 public:
     /// Creates any missing parent folders. Fails with `bad_configuration` if that fails or the file is in use.
     /// Also fails like add_target_file().
-    [[nodiscard]] static Result<StateFile> open(const std::filesystem::path& path);
+    static Result<StateFile> open(const std::filesystem::path& path);
 
     [[nodiscard]] std::string name() const { return path_.string(); }
     /// Saves the state durably, unless it is unchanged. After an error, all further calls fail, because a retried sync
     /// can succeed without writing the lost data.
     /// Fails with `disk_full`, `io_failed` or `sync_failed`.
-    [[nodiscard]] Result<void> save(SendState& state);
+    Result<void> save(SendState& state);
 
 private:
-    [[nodiscard]] Result<void> append(const std::string& line);
-    [[nodiscard]] Result<void> replace(const SendState& state);
+    Result<void> append(const std::string& line);
+    Result<void> replace(const SendState& state);
 
     std::filesystem::path path_;
     File lock_;
@@ -40,10 +40,10 @@ private:
 
 /// Reads a state file without locking it. Returns nothing if the file is missing or empty.
 /// Fails with `bad_configuration` if it cannot be opened or is invalid, or with `io_failed`.
-[[nodiscard]] Result<std::optional<SendState>> read_state(const std::filesystem::path& path);
+Result<std::optional<SendState>> read_state(const std::filesystem::path& path);
 
 /// Returns `anel/ID.state` under `$XDG_STATE_HOME` or `$HOME/.local/state`.
 /// Fails with `bad_configuration` if neither is set.
-[[nodiscard]] Result<std::filesystem::path> default_state_path(std::string_view client_id);
+Result<std::filesystem::path> default_state_path(std::string_view client_id);
 
 }  // namespace anel::command

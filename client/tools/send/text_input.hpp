@@ -14,7 +14,7 @@ public:
 
     /// Returns what has arrived, which is valid until the next call. Fails like UnpackedInput::read(), with `malformed`
     /// if an archive or UTF-16 is cut off, or with `bad_configuration` if the input is not text.
-    [[nodiscard]] Result<std::string_view> read(std::chrono::milliseconds wait);
+    Result<std::string_view> read(std::chrono::milliseconds wait);
     /// Whether read() has returned everything.
     [[nodiscard]] bool at_end() const { return at_end_; }
 

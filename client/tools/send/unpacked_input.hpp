@@ -20,17 +20,16 @@ public:
     /// Returns a reader for a regular file that is compressed, or null for any other. It reads from offset 0, without
     /// moving the descriptor's offset, and goes on if the file grows.
     /// Also fails with `unsupported` for another compression format, such as xz.
-    [[nodiscard]] static Result<std::unique_ptr<UnpackedInput>> of_archive(const File& file, const std::string& name);
+    static Result<std::unique_ptr<UnpackedInput>> of_archive(const File& file, const std::string& name);
     /// Returns a reader for the input of `anel send`, from the file's current offset.
     /// Also fails with `bad_configuration` where of_archive() fails with `unsupported`.
     /// @param is_text  also look for compression in a stream. Otherwise, its bytes are arbitrary
-    [[nodiscard]] static Result<std::unique_ptr<UnpackedInput>> of_input(const File& file, const std::string& name,
-                                                                         bool is_text);
+    static Result<std::unique_ptr<UnpackedInput>> of_input(const File& file, const std::string& name, bool is_text);
 
     /// Fills `text` with all that is available, and returns the number of bytes. Also fails with `malformed` if an
     /// archive is corrupt.
     /// @param wait  how long to wait if a stream has nothing
-    [[nodiscard]] Result<std::size_t> read(std::span<char> text, std::chrono::milliseconds wait = {});
+    Result<std::size_t> read(std::span<char> text, std::chrono::milliseconds wait = {});
     /// Whether the last read() reached the end of the stream, or the current end of the file.
     [[nodiscard]] bool at_end() const { return at_end_; }
     [[nodiscard]] bool is_archive() const { return codec_ != nullptr; }
@@ -41,9 +40,9 @@ private:
     UnpackedInput(const File& file, std::string name) : file_{file}, name_{std::move(name)} {}
 
     /// Reads once, and returns 0 if nothing has arrived.
-    [[nodiscard]] Result<std::size_t> read_raw(std::span<char> bytes, std::chrono::milliseconds wait);
+    Result<std::size_t> read_raw(std::span<char> bytes, std::chrono::milliseconds wait);
     /// Reads the first bytes of a stream. Returns whether they are enough to tell if it is compressed.
-    [[nodiscard]] Result<bool> probe(std::chrono::milliseconds wait);
+    Result<bool> probe(std::chrono::milliseconds wait);
 
     File file_;
     std::string name_;

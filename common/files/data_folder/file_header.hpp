@@ -29,7 +29,7 @@ inline constexpr std::size_t ledger_header_bytes = 344;
 
 /// Fails with `unsupported` if the version is newer than `known`. A lower version means damage, which the caller must
 /// check for, because the header's checksum does not cover the version.
-[[nodiscard]] inline Result<void> check_not_newer(std::uint32_t found, std::uint32_t known, std::string_view what) {
+inline Result<void> check_not_newer(std::uint32_t found, std::uint32_t known, std::string_view what) {
     if (found > known) return newer_format(what, found, known);
     return {};
 }
@@ -38,7 +38,7 @@ inline constexpr std::size_t ledger_header_bytes = 344;
 /// from a newer release are exempt from this length check, because their header may be shorter.
 /// Fails with `io_failed`.
 template <class Header>
-[[nodiscard]] Result<Header> read_header(const File& file, std::uint64_t offset) {
+Result<Header> read_header(const File& file, std::uint64_t offset) {
     Header header;
     const auto got = ANEL_TRY(file.read(std::as_writable_bytes(std::span{&header, 1}), offset));
     const bool is_newer = got >= offsetof(Header, version) + sizeof header.version && header.version > folder_version;

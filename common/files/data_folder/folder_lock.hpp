@@ -11,10 +11,10 @@
 namespace anel {
 
 /// Holds the shared lock for as long as `locked` is open. Fails with `folder_unusable` while a repair is running.
-[[nodiscard]] Result<void> share_folder_lock(const Handle& locked, const Folders& folders);
+Result<void> share_folder_lock(const Handle& locked, const Folders& folders);
 
 /// Holds the exclusive lock for as long as `locked` is open. On a conflict, fails with `folder_unusable` and lists the
 /// holders.
-[[nodiscard]] Result<void> take_exclusive_folder_lock(const Handle& locked, const Folders& folders);
+Result<void> take_exclusive_folder_lock(const Handle& locked, const Folders& folders);
 
 }  // namespace anel

@@ -21,6 +21,6 @@ struct OldFormat {
 
 /// Durably gives the file `ledger` of format 8 the header of today's format. A damaged header stays damaged.
 /// Fails with `disk_full`, `io_failed` or `sync_failed`.
-[[nodiscard]] Result<void> raise_ledger_version(const File& ledger);
+Result<void> raise_ledger_version(const File& ledger);
 
 }  // namespace anel

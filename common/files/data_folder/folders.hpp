@@ -34,41 +34,41 @@ struct Folders {
 
 /// Fails with `unsupported` if the folder has an old ledger or one of a later release. Call this before modifying it.
 /// LedgerFile::open() reports any other problem with the ledger file.
-[[nodiscard]] Result<void> check_folder_version(const Folders& folders);
+Result<void> check_folder_version(const Folders& folders);
 
 enum class OldLedger { refuse, allow };
 
 /// Opens the data folder. Fails with `folder_unusable` or an error from check_folder_version().
 /// @param magic  for tests: the file system type to assume instead of what statfs reports
-[[nodiscard]] Result<Folders> open_data_folder(const std::filesystem::path& path, std::optional<long> magic,
-                                               OldLedger old_ledger = OldLedger::refuse);
+Result<Folders> open_data_folder(const std::filesystem::path& path, std::optional<long> magic,
+                                 OldLedger old_ledger = OldLedger::refuse);
 
 /// Opens `.anel` and its subfolders, durably creating any that are missing.
 /// Fails like make_folder().
 /// @param name  the folder to use instead of `.anel`
-[[nodiscard]] Result<void> make_inner_folders(Folders& folders, const char* name = ledger_folder);
+Result<void> make_inner_folders(Folders& folders, const char* name = ledger_folder);
 
 /// Opens the data folder for reading only.
 /// Fails with `folder_unusable`.
-[[nodiscard]] Result<Folders> open_folder_to_read(const std::filesystem::path& path);
+Result<Folders> open_folder_to_read(const std::filesystem::path& path);
 
 /// Opens a subfolder, creating it durably if it is missing.
 /// Fails with `disk_full`, `io_failed` or `sync_failed`, with `folder_unusable` if the parent is not writable, or with
 /// `modified_externally` if the new folder is removed right away.
-[[nodiscard]] Result<Folder> make_folder(const Folders& folders, const Folder& parent, const std::string& name);
+Result<Folder> make_folder(const Folders& folders, const Folder& parent, const std::string& name);
 
 /// Opens `.anel` and its existing subfolders. Returns false if `.anel` does not exist.
 /// Fails with `io_failed`.
-[[nodiscard]] Result<bool> open_inner_folders(Folders& folders);
+Result<bool> open_inner_folders(Folders& folders);
 
 /// Invalidates the partial ledger left by an interrupted repair, by durably deleting `.anel.new/ledger`. A node calls
 /// this before writing to the old ledger again, so that the partial ledger is never mistaken for the current one.
 /// Fails with `io_failed` or `sync_failed`.
-[[nodiscard]] Result<void> void_unfinished_ledger(const Folders& folders);
+Result<void> void_unfinished_ledger(const Folders& folders);
 
 /// Tests the features that the ledger needs: hard links, shared mappings, preallocation and fsync. If the disk is too
 /// full to run the tests, returns success.
 /// Fails with `folder_unusable` if a feature is missing or the folder is not writable, or with `io_failed`.
-[[nodiscard]] Result<void> try_file_system(const Folders& folders);
+Result<void> try_file_system(const Folders& folders);
 
 }  // namespace anel

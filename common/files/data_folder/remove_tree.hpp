@@ -13,6 +13,6 @@ namespace anel {
 /// that is possible, a privileged process deletes the folder only if it contains a ledger or contains no files.
 /// Otherwise it refuses, and the error number is ENOTEMPTY.
 /// Fails with `io_failed`.
-[[nodiscard]] Result<void> remove_tree(const Folder& parent, const std::string& name);
+Result<void> remove_tree(const Folder& parent, const std::string& name);
 
 }  // namespace anel

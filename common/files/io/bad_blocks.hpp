@@ -32,12 +32,12 @@ public:
 
     /// Reads up to the end of the block that contains `offset`. Returns the number of bytes, or 0 at the end of the file.
     /// Fails with `io_failed`.
-    [[nodiscard]] Result<std::size_t> read_block(const File& file, std::span<std::byte> into, std::uint64_t offset);
+    Result<std::size_t> read_block(const File& file, std::span<std::byte> into, std::uint64_t offset);
     /// Whether the block that contains `offset` is unreadable.
     [[nodiscard]] bool is_bad(const File& file, std::uint64_t offset);
     /// Replaces the bad blocks that overlap this range with holes. The kernel has to read a block before it can change
     /// a part of it, so writes fail until then. Returns whether there were any. Fails with `io_failed`.
-    [[nodiscard]] Result<bool> clear(const File& file, const ByteRange& range);
+    Result<bool> clear(const File& file, const ByteRange& range);
 
 private:
     BadBlocks* outer_;

@@ -13,7 +13,7 @@ namespace anel {
 using BootId = std::array<char, 40>;
 
 /// Fails with `io_failed`.
-[[nodiscard]] inline Result<BootId> this_boot() {
+inline Result<BootId> this_boot() {
     const auto id = env().boot();
     if (!id) return io_failure("read /proc/sys/kernel/random/boot_id", errno);
     BootId boot{};

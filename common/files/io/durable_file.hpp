@@ -27,28 +27,28 @@ public:
         /// off, and calls remove_abandoned() once instead.
         bool sweeps = true;
     };
-    [[nodiscard]] static Result<NewFile> create(const Folder& folder, const Options& options);
+    static Result<NewFile> create(const Folder& folder, const Options& options);
     /// Creates a file with the permissions of `original`; see copy_permissions().
-    [[nodiscard]] static Result<NewFile> create_like(const File& original, const Folder& folder, Options options);
+    static Result<NewFile> create_like(const File& original, const Folder& folder, Options options);
     NewFile(NewFile&&) = default;
     NewFile& operator=(NewFile&&) = delete;
     ~NewFile();
 
-    [[nodiscard]] Result<void> append(std::initializer_list<BytesView> pieces);
+    Result<void> append(std::initializer_list<BytesView> pieces);
     /// Makes the file durable under this name. If the name already exists, keeps the existing file and returns false.
     /// The folder is synced in both cases.
-    [[nodiscard]] Result<bool> publish(const std::string& name);
+    Result<bool> publish(const std::string& name);
     /// Like publish(), but replaces an existing file. After a power loss, the name refers to either the old or the new
     /// file.
-    [[nodiscard]] Result<void> replace(const std::string& name);
+    Result<void> replace(const std::string& name);
     /// Removes the hidden name, and hands over the open file. Any links that the caller has created remain.
     [[nodiscard]] File release();
 
 private:
     NewFile(File file, Folder folder, std::string kind, std::string hidden)
         : File{std::move(file)}, folder_{std::move(folder)}, kind_{std::move(kind)}, hidden_{std::move(hidden)} {}
-    [[nodiscard]] Result<void> sync_contents();
-    [[nodiscard]] Result<void> rename_to(const std::string& name);
+    Result<void> sync_contents();
+    Result<void> rename_to(const std::string& name);
     void remove_hidden_name();
 
     Folder folder_;
@@ -58,19 +58,19 @@ private:
 };
 
 /// Writes and publishes a small file. Returns false if the name already exists.
-[[nodiscard]] Result<bool> create_file(const Folder& folder, const std::string& name, NewFile::Options options,
-                                       std::initializer_list<BytesView> content);
+Result<bool> create_file(const Folder& folder, const std::string& name, NewFile::Options options,
+                         std::initializer_list<BytesView> content);
 /// Atomically replaces a small file, and returns it open, so that the caller can continue writing.
 /// @param kind  see NewFile::Options; defaults to the name
-[[nodiscard]] Result<File> replace_file(const Folder& folder, const std::string& name, std::string_view text,
-                                        const std::string& kind = {});
+Result<File> replace_file(const Folder& folder, const std::string& name, std::string_view text,
+                          const std::string& kind = {});
 
 /// Copies up to `end` bytes from `read` to a file in a new folder. The start of the file is replaced with `first`.
 /// Also returns any error of `read`.
 /// @param permissions  the mode of the source file. As with cp, it is applied to the copy subject to the umask
-[[nodiscard]] Result<void> copy_bytes(const ReadAt& read, std::uint64_t end, BytesView first, const Folder& folder,
-                                      const std::string& name, mode_t permissions);
-[[nodiscard]] Result<void> copy_whole(const File& from, const Folder& folder, const std::string& name);
+Result<void> copy_bytes(const ReadAt& read, std::uint64_t end, BytesView first, const Folder& folder,
+                        const std::string& name, mode_t permissions);
+Result<void> copy_whole(const File& from, const Folder& folder, const std::string& name);
 
 /// Whether this name matches the pattern of NewFile's hidden names.
 [[nodiscard]] bool is_hidden_name(std::string_view name);
@@ -78,6 +78,6 @@ private:
 void remove_abandoned(const Folder& folder, std::string_view kind);
 
 /// Tests whether a new file of this size fits in the folder.
-[[nodiscard]] Result<void> try_free_space(const Folder& folder, std::uint64_t bytes);
+Result<void> try_free_space(const Folder& folder, std::uint64_t bytes);
 
 }  // namespace anel

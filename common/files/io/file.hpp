@@ -20,41 +20,40 @@ class File : public Handle {
 public:
     using Handle::Handle;
     /// Opens a file by its path, as the user for that path (privilege.hpp). A missing file is an error.
-    [[nodiscard]] static Result<File> open(const std::filesystem::path& path, int flags = O_RDONLY, mode_t mode = 0666);
+    static Result<File> open(const std::filesystem::path& path, int flags = O_RDONLY, mode_t mode = 0666);
     /// Opens what the command line names as input, just as the caller could: it follows any link, and waits for a pipe.
-    [[nodiscard]] static Result<File> open_input(const std::filesystem::path& path, int flags = O_RDONLY);
-    [[nodiscard]] static Result<File> standard_input();
+    static Result<File> open_input(const std::filesystem::path& path, int flags = O_RDONLY);
+    static Result<File> standard_input();
     /// Creates a file that exists only in memory. Its offset is 0.
-    [[nodiscard]] static Result<File> in_memory(const char* name, std::string_view text);
+    static Result<File> in_memory(const char* name, std::string_view text);
 
     /// Reads until `into` is full or the file ends, and returns the number of bytes. An error is never reported as a
     /// short read.
-    [[nodiscard]] Result<std::size_t> read(std::span<std::byte> into, std::uint64_t offset) const;
+    Result<std::size_t> read(std::span<std::byte> into, std::uint64_t offset) const;
     /// Returns a function that calls read(), and keeps the file open.
     [[nodiscard]] ReadAt reader() const;
     /// Returns up to `bytes_max` bytes from the start of the file.
-    [[nodiscard]] Result<std::string> read_start(std::size_t bytes_max) const;
+    Result<std::string> read_start(std::size_t bytes_max) const;
     /// Reads a file that people may have edited. Fails like read_small_file().
-    [[nodiscard]] Result<std::string> read_small(std::size_t bytes_max = small_file_bytes_max) const;
+    Result<std::string> read_small(std::size_t bytes_max = small_file_bytes_max) const;
 
     /// Writes up to four pieces at `offset`, continuing after short writes.
-    [[nodiscard]] Result<void> write(std::initializer_list<BytesView> pieces, std::uint64_t offset,
-                                     std::string_view point) const;
+    Result<void> write(std::initializer_list<BytesView> pieces, std::uint64_t offset, std::string_view point) const;
     /// Writes and syncs. If that overwrites existing data, it is also checked with ensure_stored() (stored_bytes.hpp).
-    [[nodiscard]] Result<void> write_durably(BytesView bytes, std::uint64_t offset, std::string_view point) const;
-    [[nodiscard]] Result<void> truncate(std::uint64_t bytes) const;
+    Result<void> write_durably(BytesView bytes, std::uint64_t offset, std::string_view point) const;
+    Result<void> truncate(std::uint64_t bytes) const;
     enum class Size {
         stays,  ///< the reserved space is invisible to readers
         grows,  ///< the file size includes the reserved space, which speeds up a small sync from 112 us to 76 us
     };
     /// Preallocates a range, which must not be empty. It never shrinks the file.
-    [[nodiscard]] Result<void> reserve(const ByteRange& range, Size size = Size::stays) const;
+    Result<void> reserve(const ByteRange& range, Size size = Size::stays) const;
 
     /// Like sync(), but skips metadata that a later read does not need.
-    [[nodiscard]] Result<void> sync_data() const;
+    Result<void> sync_data() const;
     /// Like sync_data(), for a file that we only read. It may be a pipe, or be on a read-only mount. Fails with
     /// `io_failed` instead of `sync_failed`.
-    [[nodiscard]] Result<void> sync_if_possible() const;
+    Result<void> sync_if_possible() const;
     /// Starts writing a range to the disk, without waiting. The next sync reports any error.
     void start_write_back(const ByteRange& range) const;
 
@@ -62,7 +61,7 @@ public:
     /// full disk. Other file systems write in place by default.
     void write_in_place() const;
     /// Whether this is the only descriptor or mapping of the file in any process. Fails if that cannot be known.
-    [[nodiscard]] Result<bool> is_sole_opener() const;
+    Result<bool> is_sole_opener() const;
 };
 
 /// Preallocates file space in chunks. It does not know what other processes have reserved, but reserving a range twice
@@ -72,7 +71,7 @@ public:
     Reservation() = default;
     explicit Reservation(File::Size size) : size_{size} {}
     /// Ensures that bytes up to `end` can be written without ENOSPC.
-    [[nodiscard]] Result<void> ensure(const File& file, std::uint64_t from, std::uint64_t end, std::string_view point);
+    Result<void> ensure(const File& file, std::uint64_t from, std::uint64_t end, std::string_view point);
 
 private:
     File::Size size_ = File::Size::stays;

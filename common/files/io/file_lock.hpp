@@ -25,7 +25,7 @@ inline constexpr LockRange rewrite_byte{std::numeric_limits<off_t>::max() - 3, 1
 
 /// Takes an open file description lock (F_OFD_SETLK) without blocking.
 /// Fails with `io_failed` if the file system has no locks.
-[[nodiscard]] Result<Lock> lock_range(const File& file, LockKind kind, LockRange range);
+Result<Lock> lock_range(const File& file, LockKind kind, LockRange range);
 void unlock_range(const File& file, LockRange range);
 /// If another open file holds a write lock in this range, returns the lock's start offset. Read locks are ignored.
 [[nodiscard]] std::optional<off_t> find_write_lock(const File& file, LockRange range);
@@ -36,6 +36,6 @@ void unlock_range(const File& file, LockRange range);
 /// Waits for the lock on `.anel/lock` and holds it until the returned file is closed. Opening that file requires
 /// write permission.
 /// Fails with `disk_full` or `io_failed`.
-[[nodiscard]] Result<File> lock_out_other_writers(const Folder& anel);
+Result<File> lock_out_other_writers(const Folder& anel);
 
 }  // namespace anel

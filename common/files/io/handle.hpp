@@ -39,17 +39,17 @@ public:
     /// Returns a path that leads to this very file, whatever happens to its name.
     [[nodiscard]] std::string stable_path() const;
 
-    [[nodiscard]] Result<FileStatus> status() const;
-    [[nodiscard]] Result<FileTimes> times() const;
-    [[nodiscard]] Result<FileIdentity> identity() const;
-    [[nodiscard]] Result<VolumeStatus> volume() const;
+    Result<FileStatus> status() const;
+    Result<FileTimes> times() const;
+    Result<FileIdentity> identity() const;
+    Result<VolumeStatus> volume() const;
     /// Returns a number from linux/magic.h.
-    [[nodiscard]] Result<std::uint32_t> file_system_type() const;
+    Result<std::uint32_t> file_system_type() const;
 
     /// Makes the contents and the metadata durable. Fails only with `sync_failed`.
-    [[nodiscard]] Result<void> sync() const;
+    Result<void> sync() const;
     /// A non-blocking flock(), which lasts until the descriptor is closed. Fails if the file system has no locks.
-    [[nodiscard]] Result<Lock> lock(LockKind kind) const;
+    Result<Lock> lock(LockKind kind) const;
 
     /// Removes the permissions of the group and of others that are not in `allowed`. Ignores errors, because FAT and
     /// some other file systems have no modes.

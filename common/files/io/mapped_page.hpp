@@ -22,11 +22,11 @@ struct Unmap {
 class MappedTail {
 public:
     /// Rounds `begin` down to a page boundary (4, 16 or 64 KiB). Fails with `io_failed`.
-    [[nodiscard]] static Result<MappedTail> map(const File& file, off_t begin, off_t end);
+    static Result<MappedTail> map(const File& file, off_t begin, off_t end);
     [[nodiscard]] off_t begin() const { return begin_; }
     [[nodiscard]] off_t end() const { return begin_ + static_cast<off_t>(bytes()); }
     /// Like File::sync_data(), for this range of the file. Fails only with `sync_failed`.
-    [[nodiscard]] Result<void> sync(const File& file) const;
+    Result<void> sync(const File& file) const;
 
 private:
     MappedTail(void* at, off_t begin, std::size_t bytes) : at_{at, Unmap{bytes}}, begin_{begin} {}
@@ -46,16 +46,16 @@ public:
     static constexpr std::size_t bytes = 4096;
     /// Fails with `io_failed` if the page cannot be mapped. Storing to a page that is not `writable` crashes.
     /// Fails with `ledger_damaged` if a BadBlocks is active and the page is unreadable.
-    [[nodiscard]] static Result<MappedPage> map(const File& file, bool writable);
+    static Result<MappedPage> map(const File& file, bool writable);
     [[nodiscard]] std::uint64_t load(std::size_t counter) const;
     /// Fails with `disk_full`.
-    [[nodiscard]] Result<void> store(std::size_t counter, std::uint64_t value);
+    Result<void> store(std::size_t counter, std::uint64_t value);
     /// Compare-and-set. On a mismatch, returns false and sets `expected` to the actual value.
     /// Fails with `disk_full`.
-    [[nodiscard]] Result<bool> exchange(std::size_t counter, std::uint64_t& expected, std::uint64_t wanted);
+    Result<bool> exchange(std::size_t counter, std::uint64_t& expected, std::uint64_t wanted);
     /// Sets the counter to the maximum of its current value and `value`.
     /// Fails with `disk_full`.
-    [[nodiscard]] Result<void> raise(std::size_t counter, std::uint64_t value);
+    Result<void> raise(std::size_t counter, std::uint64_t value);
 
 private:
     std::unique_ptr<std::uint64_t[], Unmap> counters_{nullptr, Unmap{bytes}};

@@ -20,7 +20,7 @@ using ReadAt = std::function<Result<std::size_t>(std::span<std::byte>, std::uint
 class ReadAhead {
 public:
     /// Returns up to `bytes` bytes at `offset`. The view is valid until the next call.
-    [[nodiscard]] Result<BytesView> get(const ReadAt& read, std::uint64_t offset, std::uint64_t bytes);
+    Result<BytesView> get(const ReadAt& read, std::uint64_t offset, std::uint64_t bytes);
     /// Drops the buffer, because the file may have changed.
     void forget() { filled_ = 0; }
 
@@ -31,7 +31,7 @@ private:
 };
 
 /// Passes a range to `visit` in chunks of up to 1 MiB, each with its offset. Stops early if `read` returns no bytes.
-[[nodiscard]] Result<void> for_each_chunk(const ReadAt& read, const ByteRange& range,
-                                          const std::function<Result<void>(Bytes&, std::uint64_t)>& visit);
+Result<void> for_each_chunk(const ReadAt& read, const ByteRange& range,
+                            const std::function<Result<void>(Bytes&, std::uint64_t)>& visit);
 
 }  // namespace anel

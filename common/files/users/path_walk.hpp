@@ -42,7 +42,7 @@ public:
     [[nodiscard]] int file() const { return file_.get(); }
     /// Opens the resolved file. Fails with `io_failed`.
     /// @param name  what error messages call it
-    [[nodiscard]] Result<File> open(const std::filesystem::path& name, int flags) const;
+    Result<File> open(const std::filesystem::path& name, int flags) const;
     [[nodiscard]] const struct stat& status() const { return status_; }
     /// The owners of the links that were followed, except for root and this process's user. For a hard link, the owner
     /// of the containing folder is used.

@@ -12,7 +12,7 @@ namespace anel {
 /// preserved, an ACL entry grants its permissions, and the new group gets no more than other users.
 /// @param added  permissions that the file gets in any case
 /// Fails with `io_failed`.
-[[nodiscard]] Result<void> copy_permissions(const Handle& original, const Handle& copy, mode_t added = 0);
+Result<void> copy_permissions(const Handle& original, const Handle& copy, mode_t added = 0);
 
 /// Whether users other than the owner and the group may read the output of this data folder. They may not if it has no
 /// output yet. Only the file's own mode counts.

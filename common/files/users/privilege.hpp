@@ -37,25 +37,24 @@ public:
 /// Opening a data folder calls this automatically. Call it yourself only if you need to access the path before then.
 /// Fails with `folder_unusable` if the path contains another user's link, the ids cannot be switched, or another folder
 /// was already entered.
-[[nodiscard]] Result<void> enter_data_folder(const std::filesystem::path& folder);
+Result<void> enter_data_folder(const std::filesystem::path& folder);
 [[nodiscard]] bool is_in_data_folder();
 /// Reverts enter_data_folder().
 void leave_data_folder();
 
 /// Registers a target folder, such as a backup destination, which the command writes to with the caller's permissions.
 /// The folder need not exist. Fails with `folder_unusable` if the path contains another user's link.
-[[nodiscard]] Result<void> add_target_folder(const std::filesystem::path& folder);
+Result<void> add_target_folder(const std::filesystem::path& folder);
 /// Like add_target_folder(), for a single file that may be a link. Returns the resolved path.
 /// Fails with `folder_unusable` if the path contains another user's link.
-[[nodiscard]] Result<std::filesystem::path> add_target_file(const std::filesystem::path& file);
+Result<std::filesystem::path> add_target_file(const std::filesystem::path& file);
 
 // These two use the caller's permissions. They are for files that the command line or the machine's settings name.
 
 /// Follows links. Fails with `io_failed`.
-[[nodiscard]] Result<FileStatus> callers_file_status(const std::filesystem::path& path);
+Result<FileStatus> callers_file_status(const std::filesystem::path& path);
 /// Fails like read_small_file().
-[[nodiscard]] Result<std::string> read_callers_file(const std::filesystem::path& path,
-                                                    std::size_t bytes_max = small_file_bytes_max);
+Result<std::string> read_callers_file(const std::filesystem::path& path, std::size_t bytes_max = small_file_bytes_max);
 
 /// Runs `job` with the caller's permissions. Threads that it starts keep them.
 void as_caller(const std::function<void()>& job);

@@ -35,7 +35,7 @@ public:
     /// Reads the start of [version, kind, fields...], and rejects other versions.
     /// Fails with `malformed`, or with `unsupported` for another version.
     /// @param name  how to refer to the message in errors
-    [[nodiscard]] Result<Head> head(std::uint64_t version, std::string_view name);
+    Result<Head> head(std::uint64_t version, std::string_view name);
 
     /// Reads an array header and returns its length, which must be within the given bounds. It never exceeds the number
     /// of bytes that are left.

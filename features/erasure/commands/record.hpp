@@ -8,9 +8,9 @@
 namespace anel::command {
 
 /// Fails with `unreadable` unless a node of the folder accepts a session from us.
-[[nodiscard]] ReadResult<void> check_ring_accepts(const EraseFlags& flags);
+ReadResult<void> check_ring_accepts(const EraseFlags& flags);
 /// Fails with `unreadable`.
 /// @param records  receives the sequences of the records. A large erasure needs several
-[[nodiscard]] ReadResult<void> record_and_rotate(const EraseFlags& flags, const Erasure& erasure, SequenceSet& records);
+ReadResult<void> record_and_rotate(const EraseFlags& flags, const Erasure& erasure, SequenceSet& records);
 
 }  // namespace anel::command

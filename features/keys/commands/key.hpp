@@ -11,12 +11,12 @@ namespace anel::command {
 
 /// Returns a replicated ring's keys with this folder's pending changes applied.
 /// Fails with `io_failed`.
-[[nodiscard]] Result<KeySet> with_waiting_changes(const Folders& folders, KeySet set);
+Result<KeySet> with_waiting_changes(const Folders& folders, KeySet set);
 
 /// Queues a key change for the local node to publish, waits until no node uses the old keys, and returns the new keys.
 /// If this fails with `unreachable`, the change remains queued. Any other error means that nothing was changed.
 /// Apart from `unreachable`, it fails like add_key_change().
-[[nodiscard]] Result<SharedKeys> change_ring_keys(const Folders& folders, const KeySet& change);
+Result<SharedKeys> change_ring_keys(const Folders& folders, const KeySet& change);
 
 /// Lists the clients authorized in this data folder, for commands that restore or adopt a backup.
 [[nodiscard]] std::vector<std::string> clients_in(const std::filesystem::path& data);

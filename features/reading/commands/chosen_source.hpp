@@ -27,6 +27,6 @@ void add_where_option(Command& command, std::vector<std::string>& where);
 /// Fails with `bad_configuration` if the arguments are neither a folder nor feed addresses, or the key is unreadable.
 /// Also fails like enter_data_folder(), open_excerpt() or FeedSource::open().
 /// @param key_file  an optional key for the feeds
-[[nodiscard]] Result<ChosenSource> open_source(const std::vector<std::string>& arguments, const std::string& key_file);
+Result<ChosenSource> open_source(const std::vector<std::string>& arguments, const std::string& key_file);
 
 }  // namespace anel::command

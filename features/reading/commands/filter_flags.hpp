@@ -18,6 +18,6 @@ struct FilterFlags {
 
 void add_filter_options(Command& command, FilterFlags& flags);
 /// Fails with `bad_configuration`.
-[[nodiscard]] Result<FilterOptions> choose_filter(const FilterFlags& flags);
+Result<FilterOptions> choose_filter(const FilterFlags& flags);
 
 }  // namespace anel::command

@@ -12,9 +12,9 @@
 namespace anel::command {
 
 /// Splits a list such as `@time, order.id`. Fails with `bad_configuration`.
-[[nodiscard]] Result<std::vector<std::string>> parse_fields(std::string_view option, std::string_view list);
+Result<std::vector<std::string>> parse_fields(std::string_view option, std::string_view list);
 /// Fails with `malformed` if this format does not record one of the fields.
-[[nodiscard]] ReadResult<void> check_recorded(std::span<const std::string> fields, OutputFormat format);
+ReadResult<void> check_recorded(std::span<const std::string> fields, OutputFormat format);
 
 class MessageFields {
 public:

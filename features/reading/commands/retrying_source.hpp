@@ -27,24 +27,22 @@ public:
 
     /// Applies the same rules to the result of a call that bypasses MessageSource.
     template <class Answer>
-    [[nodiscard]] ReadResult<std::optional<Answer>> screen(ReadResult<std::optional<Answer>> answer,
-                                                           std::chrono::milliseconds wait) {
+    ReadResult<std::optional<Answer>> screen(ReadResult<std::optional<Answer>> answer, std::chrono::milliseconds wait) {
         if (answer && *answer) note_success();
         if (!answer && pause_to_retry(answer.error(), wait)) return std::nullopt;
         return answer;
     }
 
-    [[nodiscard]] ReadResult<std::optional<Bounds>> find(const Search& search,
-                                                         std::chrono::milliseconds wait) override {
+    ReadResult<std::optional<Bounds>> find(const Search& search, std::chrono::milliseconds wait) override {
         return screen(source_->find(search, wait), wait);
     }
-    [[nodiscard]] ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
-                                                            std::chrono::milliseconds wait) override {
+    ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
+                                              std::chrono::milliseconds wait) override {
         return screen(source_->read(cursor, bytes, wait), wait);
     }
     /// A commit that does not wait runs beside the reads, and its caller reports the errors.
-    [[nodiscard]] ReadResult<std::optional<CommittedCursor>> commit_cursor(const CommitCursor& request,
-                                                                           std::chrono::milliseconds wait) override {
+    ReadResult<std::optional<CommittedCursor>> commit_cursor(const CommitCursor& request,
+                                                             std::chrono::milliseconds wait) override {
         auto answer = source_->commit_cursor(request, wait);
         return wait.count() == 0 ? answer : screen(std::move(answer), wait);
     }

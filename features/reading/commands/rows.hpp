@@ -42,7 +42,7 @@ public:
     [[nodiscard]] bool append(std::string& rows, const RoundText& round, const ParsedMessage& message);
     /// Appends all messages of the round.
     /// Fails with `damaged` if the round has to be parsed and is corrupt.
-    [[nodiscard]] ReadResult<void> append(std::string& rows, const RoundText& round);
+    ReadResult<void> append(std::string& rows, const RoundText& round);
 
 private:
     void append_json(std::string& rows, const RoundText& round, const ParsedMessage& message, std::string_view payload);

@@ -23,8 +23,7 @@ struct TypedTime {
 /// Parses any of the formats in `time_forms`. The time of day, seconds and fractional seconds are optional.
 [[nodiscard]] std::optional<TypedTime> parse_time(std::string_view text, WallTime now);
 /// Parses the values of --since and --until. Fails with `bad_configuration` if one is invalid, or the period is empty.
-[[nodiscard]] Result<Search> choose_period(const std::optional<std::string>& since,
-                                           const std::optional<std::string>& until);
+Result<Search> choose_period(const std::optional<std::string>& since, const std::optional<std::string>& until);
 /// For example, "2026-12-26 14:00:05".
 [[nodiscard]] std::string local_time_text(WallTime time);
 

@@ -43,10 +43,10 @@ struct VerifyTarget {
     std::optional<Excerpt> excerpt;  ///< set if the folder has only exported files
 };
 /// Enters the folder to verify. Fails like enter_data_folder() or open_excerpt().
-[[nodiscard]] Result<VerifyTarget> open_verify_target(const VerifyFlags& flags);
+Result<VerifyTarget> open_verify_target(const VerifyFlags& flags);
 
 /// Verifies the ledger and its settings. Fails like verify_ledger() or open_folder_to_read().
-[[nodiscard]] Result<VerifyReport> verify_with_settings(const std::string& folder, VerifyScope scope);
+Result<VerifyReport> verify_with_settings(const std::string& folder, VerifyScope scope);
 
 [[nodiscard]] nlohmann::json report_as_json(const VerifyReport& report);
 

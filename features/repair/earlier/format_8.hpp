@@ -12,11 +12,11 @@ struct Migration {
 
 /// Returns what migrate_format_8() would do, or nullopt if the folder has no ledger of format 8.
 /// Fails with `io_failed`.
-[[nodiscard]] Result<std::optional<Migration>> plan_migration(const Folders& folders);
+Result<std::optional<Migration>> plan_migration(const Folders& folders);
 
 /// Also migrates the ledgers that an interrupted backup or repair has left. It can be interrupted and run again.
 /// The caller must hold the folder's exclusive lock.
 /// Fails with `folder_unusable` if a node is running, or with `disk_full`, `io_failed` or `sync_failed`.
-[[nodiscard]] Result<void> migrate_format_8(Folders folders);
+Result<void> migrate_format_8(Folders folders);
 
 }  // namespace anel

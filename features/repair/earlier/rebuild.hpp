@@ -14,12 +14,12 @@ struct RebuildPlan {
 
 /// Reads the text, and changes nothing. Fails with `folder_unusable` if there is neither text nor a ledger, or like
 /// scan_text().
-[[nodiscard]] Result<RebuildPlan> plan_rebuild(const Folders& folders, const RepairOptions& options);
+Result<RebuildPlan> plan_rebuild(const Folders& folders, const RepairOptions& options);
 
 /// The caller must hold the folder's exclusive lock. It can be interrupted and run again.
 /// Changes nothing if it fails with `ledger_damaged`, because the plan needs `accept_loss`. Also fails like
 /// replace_ledger().
-[[nodiscard]] Result<void> rebuild(Folders& folders, const RebuildPlan& plan, const RepairOptions& options,
-                                   const BootId& boot, RepairReport& report);
+Result<void> rebuild(Folders& folders, const RebuildPlan& plan, const RepairOptions& options, const BootId& boot,
+                     RepairReport& report);
 
 }  // namespace anel

@@ -34,6 +34,6 @@ struct ScannedText {
 /// Reads each file once, holds one round in memory, and changes nothing.
 /// Fails with `folder_unusable` if the order or the numbers of the messages are unclear, or like ExcerptLines or
 /// `on_round`.
-[[nodiscard]] Result<ScannedText> scan_text(const Folders& folders, const TextScanOptions& options);
+Result<ScannedText> scan_text(const Folders& folders, const TextScanOptions& options);
 
 }  // namespace anel

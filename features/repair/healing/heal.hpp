@@ -42,11 +42,11 @@ struct HealReport {
 ///
 /// Fails with `folder_unusable` if a folder has no ledger, the two belong to different rings, or a repair is running.
 /// Also fails with `io_failed` or `unsupported`. Damage, and an error in a single file, are recorded in the report.
-[[nodiscard]] Result<HealReport> heal(const HealOptions& options);
+Result<HealReport> heal(const HealOptions& options);
 
 /// Like heal(), for the ledger that an adoption is about to put in place. Adds to `report`, and returns the source's
 /// idempotency keys. Also fails with `disk_full` if a file lacks space, so that the adoption can be repeated.
-[[nodiscard]] Result<std::vector<StoredKey>> heal_new_ledger(const LedgerView& view, const CheckpointMark& mark,
-                                                             const HealOptions& options, HealReport& report);
+Result<std::vector<StoredKey>> heal_new_ledger(const LedgerView& view, const CheckpointMark& mark,
+                                               const HealOptions& options, HealReport& report);
 
 }  // namespace anel

@@ -15,9 +15,9 @@ class HealSource {
 public:
     /// Reads the folder as a salvage does, so it needs no intact manifest, checkpoint or journal. Fails with
     /// `folder_unusable` if it has no ledger, and with `unsupported` or `io_failed`.
-    [[nodiscard]] static Result<HealSource> open(const std::filesystem::path& path);
+    static Result<HealSource> open(const std::filesystem::path& path);
     /// Makes text() erase what the healed folder has erased. Fails like read_erased().
-    [[nodiscard]] Result<void> keep_erasures_of(const Folders& healed);
+    Result<void> keep_erasures_of(const Folders& healed);
 
     [[nodiscard]] const std::filesystem::path& path() const { return folders_.path; }
     [[nodiscard]] LedgerId id() const { return journal_.identity.id; }
@@ -31,7 +31,7 @@ public:
     [[nodiscard]] std::vector<StoredKey> keys() const;
 
 private:
-    [[nodiscard]] Result<std::size_t> read_stored(std::span<std::byte> into, std::uint64_t at) const;
+    Result<std::size_t> read_stored(std::span<std::byte> into, std::uint64_t at) const;
 
     Folders folders_;
     SequenceSet erased_;

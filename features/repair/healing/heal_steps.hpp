@@ -19,10 +19,9 @@ struct Healing {
     bool is_new_ledger = false;  ///< an adoption has just accepted the output, and has not put the ledger in place yet
     bool dry_run = false;        ///< the steps are reported, but not applied
 
-    [[nodiscard]] Result<void> for_each_part(const OutputFile& file,
-                                             const std::function<Result<void>(const TextPart&)>& visit) const;
+    Result<void> for_each_part(const OutputFile& file, const std::function<Result<void>(const TextPart&)>& visit) const;
     /// Whether retention has deleted the file since we started.
-    [[nodiscard]] Result<bool> is_gone(const OutputFile& file) const;
+    Result<bool> is_gone(const OutputFile& file) const;
 };
 
 struct IndexPlan {
@@ -38,18 +37,17 @@ public:
     explicit IndexPlanner(const Healing& healing) : healing_{healing} {}
     /// Passes the new entries to `take` in batches, so that they need not fit in memory.
     /// Fails with `io_failed`, or with an error of `take`.
-    [[nodiscard]] Result<IndexPlan> plan(const OutputFile& file,
-                                         const std::function<Result<void>(const IndexWriter&)>& take);
+    Result<IndexPlan> plan(const OutputFile& file, const std::function<Result<void>(const IndexWriter&)>& take);
 
 private:
     /// Returns the last round up to which the source is known to have the same history, or 0.
-    [[nodiscard]] Result<Round> find_common_round();
+    Result<Round> find_common_round();
     /// Returns the round's entry according to the source or the journal, if it provably belongs to this history.
-    [[nodiscard]] Result<std::optional<IndexEntry>> find_entry(Round round, const IndexEntry& before);
+    Result<std::optional<IndexEntry>> find_entry(Round round, const IndexEntry& before);
     /// Returns the entry that a round should have, if its own is damaged or records an accepted loss.
     /// @param limit  where the next known round begins
-    [[nodiscard]] Result<std::optional<IndexEntry>> best_entry(Round round, const std::optional<IndexEntry>& own,
-                                                               const IndexEntry& before, const TextEnd& limit);
+    Result<std::optional<IndexEntry>> best_entry(Round round, const std::optional<IndexEntry>& own,
+                                                 const IndexEntry& before, const TextEnd& limit);
 
     const Healing& healing_;
     const LedgerSnapshot& ledger_ = healing_.ledger;
@@ -78,15 +76,14 @@ struct TextPlan {
 
 /// Compares both copies with the checksums. Fails like OutputReader::read(), or with the failure of verify_ledger() if
 /// output.txt may be the wrong file.
-[[nodiscard]] Result<TextPlan> plan_text(const Healing& healing, const OutputFile& file, const IndexPlan& index);
+Result<TextPlan> plan_text(const Healing& healing, const OutputFile& file, const IndexPlan& index);
 
 /// Returns false if retention has deleted the file meanwhile.
 /// Fails with `disk_full`, `io_failed` or `sync_failed`, with `modified_externally` if the text changes while it is
 /// copied, or like set_aside(), save_discarded_text() or OutputWriter::write().
-[[nodiscard]] Result<bool> heal_text(const Healing& healing, const TextPlan& plan, HealReport& report);
+Result<bool> heal_text(const Healing& healing, const TextPlan& plan, HealReport& report);
 
 /// Plans and applies both steps, and adds the outcome to `report`. Fails like them, or like IndexWriter::write().
-[[nodiscard]] Result<void> heal_file(const Healing& healing, IndexPlanner& indexes, const OutputFile& file,
-                                     HealReport& report);
+Result<void> heal_file(const Healing& healing, IndexPlanner& indexes, const OutputFile& file, HealReport& report);
 
 }  // namespace anel

@@ -18,10 +18,9 @@ struct RotatedCopy {
 
     /// Also fails like `fill`.
     /// @param fill  supplies all of the text at this offset in the file
-    [[nodiscard]] Result<void> write(NewFile& copy,
-                                     const std::function<Result<void>(Bytes&, std::uint64_t)>& fill) const;
+    Result<void> write(NewFile& copy, const std::function<Result<void>(Bytes&, std::uint64_t)>& fill) const;
     /// Returns false if retention or compression has deleted the file. In a backup, the old file must be closed.
-    [[nodiscard]] Result<bool> put_in_place(NewFile& copy) const;
+    Result<bool> put_in_place(NewFile& copy) const;
 };
 
 }  // namespace anel

@@ -120,14 +120,12 @@ enum class VerifyScope {
 };
 /// Verifies the ledger in a folder. Problems with the ledger are reported as findings. An error means that nothing
 /// could be verified, for example because the ledger does not exist or access was denied.
-[[nodiscard]] Result<VerifyReport> verify_ledger(const std::filesystem::path& folder,
-                                                 VerifyScope scope = VerifyScope::all,
-                                                 const Progress& progress = no_progress);
+Result<VerifyReport> verify_ledger(const std::filesystem::path& folder, VerifyScope scope = VerifyScope::all,
+                                   const Progress& progress = no_progress);
 /// Verifies an open ledger, which the ring may have extended since it was opened.
 /// @param from  the end of a round; the text before it is skipped unless it is still in the journal
-[[nodiscard]] Result<VerifyReport> verify_ledger(const LedgerView& view, OutputReader& output,
-                                                 VerifyScope scope = VerifyScope::all,
-                                                 const Progress& progress = no_progress, const TextEnd& from = {});
+Result<VerifyReport> verify_ledger(const LedgerView& view, OutputReader& output, VerifyScope scope = VerifyScope::all,
+                                   const Progress& progress = no_progress, const TextEnd& from = {});
 
 /// Returns the enumerator's name.
 [[nodiscard]] std::string_view name_of(FindingKind kind);

@@ -14,12 +14,12 @@ namespace anel {
 
 /// Checks that the output files form an unbroken sequence. The oldest may be missing. Skips files that end before
 /// `from`.
-[[nodiscard]] Result<void> verify_manifest(const Folders& folders, const OutputReader& output, const TextEnd& from,
-                                           VerifyReport& report);
+Result<void> verify_manifest(const Folders& folders, const OutputReader& output, const TextEnd& from,
+                             VerifyReport& report);
 
 /// Checks the text and index between `from` and the start of the journal, skipping deleted files.
-[[nodiscard]] Result<void> verify_older_text(const LedgerSnapshot& snapshot, const TextEnd& from,
-                                             const Progress& progress, VerifyReport& report);
+Result<void> verify_older_text(const LedgerSnapshot& snapshot, const TextEnd& from, const Progress& progress,
+                               VerifyReport& report);
 
 /// Mentions any text that recovery has removed from the output, unless the report already does.
 void report_discarded_text(const Folders& folders, VerifyReport& report);
@@ -33,6 +33,6 @@ void verify_word_indexes(const LedgerView& view, VerifyScope scope, const Progre
 
 /// Fills in the description and hint for each finding about an output file or index. Drops findings about indexes that
 /// retention has deleted.
-[[nodiscard]] Result<void> explain_findings(const LedgerView& view, const OutputReader& output, VerifyReport& report);
+Result<void> explain_findings(const LedgerView& view, const OutputReader& output, VerifyReport& report);
 
 }  // namespace anel

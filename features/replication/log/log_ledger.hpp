@@ -34,31 +34,29 @@ public:
         std::chrono::milliseconds verification_ttl{1000};
     };
     /// Resumes from the end of the replica. Fails like find_start() or LocalReplica::bind_to_log().
-    [[nodiscard]] static Result<std::unique_ptr<LogLedger>> open(std::unique_ptr<ReplicatedLog> log,
-                                                                 std::unique_ptr<LocalReplica> replica,
-                                                                 const LogStart& start, Options options);
+    static Result<std::unique_ptr<LogLedger>> open(std::unique_ptr<ReplicatedLog> log,
+                                                   std::unique_ptr<LocalReplica> replica, const LogStart& start,
+                                                   Options options);
     ~LogLedger() override;
-    [[nodiscard]] Result<void> finish(Round applied) override;
+    Result<void> finish(Round applied) override;
     void stop() override;
 
     [[nodiscard]] LedgerId id() const override { return start_.id; }
-    [[nodiscard]] Result<History> read(Round applied) override;
-    [[nodiscard]] Result<History> read_until(Round applied, Epoch epoch) override;
-    [[nodiscard]] Result<void> check_contains(const Tip& known) override;
-    [[nodiscard]] Result<Grant> grant(Epoch highest_named) override;
+    Result<History> read(Round applied) override;
+    Result<History> read_until(Round applied, Epoch epoch) override;
+    Result<void> check_contains(const Tip& known) override;
+    Result<Grant> grant(Epoch highest_named) override;
     /// The log has no segments. Each replica manages its own.
-    [[nodiscard]] Result<SegmentNumber> rotate(SegmentNumber current, Round, std::optional<WallTime>) override {
-        return current;
-    }
-    [[nodiscard]] Result<void> commit(SegmentNumber segment, RoundRecord&& record) override;
+    Result<SegmentNumber> rotate(SegmentNumber current, Round, std::optional<WallTime>) override { return current; }
+    Result<void> commit(SegmentNumber segment, RoundRecord&& record) override;
     [[nodiscard]] std::uint64_t committed_hash() const override { return committed_hash_; }
     /// Does nothing, because a round is already durable when it is decided.
     void sync(SegmentNumber, Round, bool) override {}
     /// Does nothing, because each replica writes its own checkpoints.
     void checkpoint(Snapshot) override {}
     [[nodiscard]] bool has_free_space(std::size_t bytes) override;
-    [[nodiscard]] Result<SegmentState> segment_state(SegmentNumber segment) override;
-    [[nodiscard]] Result<SegmentState> last_known_state(SegmentNumber segment) override;
+    Result<SegmentState> segment_state(SegmentNumber segment) override;
+    Result<SegmentState> last_known_state(SegmentNumber segment) override;
     /// The last round that was read from the log since this ledger was opened. Never blocks.
     [[nodiscard]] Round received() const { return received_; }
 
@@ -73,17 +71,17 @@ private:
               const StartInLog& from, Options options);
     void replicate();
     /// Applies an entry that the engine delivered, unless it was already applied.
-    [[nodiscard]] Result<void> take_delivered(Lock& lock, const ReplicatedLog::Entry& entry);
+    Result<void> take_delivered(Lock& lock, const ReplicatedLog::Entry& entry);
     /// Applies the next entry to the replica. Call verify_log_identity() first.
-    [[nodiscard]] Result<void> take(const ReplicatedLog::Entry& entry);
-    [[nodiscard]] Result<void> take_part(const LogEntry& part);
-    [[nodiscard]] Result<void> take_grant(const LogEntry& grant);
+    Result<void> take(const ReplicatedLog::Entry& entry);
+    Result<void> take_part(const LogEntry& part);
+    Result<void> take_grant(const LogEntry& grant);
     /// Appends right after the last position that we have read. Returns true if the entry was appended and applied.
     /// Otherwise the caller should read further and retry.
-    [[nodiscard]] Result<bool> try_append(Lock& lock, const Blob& entry);
+    Result<bool> try_append(Lock& lock, const Blob& entry);
     /// Pipelines several appends. Returns true if at least the first one succeeded.
-    [[nodiscard]] Result<bool> try_append(Lock& lock, std::size_t count,
-                                          const std::function<Blob(std::size_t, const LogLink&)>& entry_after);
+    Result<bool> try_append(Lock& lock, std::size_t count,
+                            const std::function<Blob(std::size_t, const LogLink&)>& entry_after);
     /// Waits until we have read past `before`, or it is time to retry the append.
     /// @param failed_attempts  counts consecutive waits without progress
     void wait_for_progress(Lock& lock, std::uint64_t before, unsigned& failed_attempts);
@@ -92,18 +90,18 @@ private:
     /// @return the barrier's position, or nullopt on timeout
     std::optional<std::uint64_t> append_barrier(Lock& lock);
     /// Reads everything that was in the log when this was called.
-    [[nodiscard]] Result<void> catch_up(Lock& lock);
+    Result<void> catch_up(Lock& lock);
     /// Waits for an entry that another node has already seen. If it does not arrive, appends a barrier to find the end
     /// of the log.
-    [[nodiscard]] Result<void> await_entry(Lock& lock, const std::function<bool()>& has_arrived);
+    Result<void> await_entry(Lock& lock, const std::function<bool()>& has_arrived);
     /// Waits until the replica has written all rounds, and reads them from its folder.
-    [[nodiscard]] Result<History> read_replica(Round applied);
+    Result<History> read_replica(Round applied);
     /// Sets the log's segment and epoch, which the core uses instead of the replica's.
     [[nodiscard]] History with_log_numbers(History history) const;
     /// Waits until this position has been read or the ledger fails. Returns false if the log no longer has it.
     [[nodiscard]] bool read_up_to(Lock& lock, std::uint64_t end);
     /// Returns the replica's error if it has failed, or `cancelled` after stop().
-    [[nodiscard]] Result<void> check() const;
+    Result<void> check() const;
     void fail(Error error);
     [[nodiscard]] LogEntry entry(LogEntry::Kind kind) const;
 
@@ -114,7 +112,7 @@ private:
     /// Checks that the log has not been rolled back or replaced, by reading the last applied entry again. A mismatch is
     /// a fatal error. The read is skipped if the log was recently verified on the same connection. Call this before
     /// applying an entry or trusting an ack.
-    [[nodiscard]] Result<void> verify_log_identity(Lock& lock);
+    Result<void> verify_log_identity(Lock& lock);
     /// Reports a fatal error if the log now ends before the last position that we have read.
     void check_end(Lock& lock);
     /// Reports a fatal error because the log was replaced. The error explains which local messages may be missing from

@@ -34,7 +34,7 @@ using MaybeFound = Result<std::optional<FoundEntry>>;
 /// Fails with `folder_unusable` if the entry was stored even though its expected-position condition was not met. The
 /// log is then permanently unusable. On the affected server, all later rounds appear invalid although they were acked.
 /// A node that resumed from that server would reuse their sequence numbers.
-[[nodiscard]] Result<void> check_placed(const ReplicatedLog::Entry& entry);
+Result<void> check_placed(const ReplicatedLog::Entry& entry);
 
 /// All functions can fail with `unreachable` if an entry cannot be read now, with `ledger_damaged` if it cannot be
 /// decoded, or like check_placed(). A link to an entry that has expired from the log cannot be verified, so it is assumed valid.
@@ -46,9 +46,9 @@ public:
     };
     LogSearch(ReplicatedLog& log, Node node) : log_{log}, node_{node} {}
 
-    [[nodiscard]] Result<ReplicatedLog::Range> range();
+    Result<ReplicatedLog::Range> range();
     /// Whether the log matches what a node has read, meaning that `link` is the last valid entry up to `position`.
-    [[nodiscard]] Result<bool> holds(const LogLink& link, std::uint64_t position);
+    Result<bool> holds(const LogLink& link, std::uint64_t position);
     /// Returns the last valid anchor in the range that satisfies `is_known`. This is a binary search, so if `is_known`
     /// is true for an anchor, it must be true for all earlier anchors.
     [[nodiscard]] MaybeFound last_anchor(ReplicatedLog::Range within,

@@ -38,8 +38,8 @@ private:
 };
 
 /// Appends the part's data to `record`. Fails with `ledger_damaged` if it cannot be decompressed.
-[[nodiscard]] Result<void> add_piece(const LogEntry& part, Bytes& record);
+Result<void> add_piece(const LogEntry& part, Bytes& record);
 /// Fails with `ledger_damaged` unless the record contains the round that follows `before`.
-[[nodiscard]] Result<LoggedRound> decode_round(BytesView record, const Position& before, bool begins_file);
+Result<LoggedRound> decode_round(BytesView record, const Position& before, bool begins_file);
 
 }  // namespace anel

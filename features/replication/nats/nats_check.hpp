@@ -72,19 +72,18 @@ private:
 [[nodiscard]] std::optional<Error> assess_stream(const EngineAddress& address, const StreamFacts& stream);
 
 /// Fails with `bad_configuration` unless every server has the form host:port.
-[[nodiscard]] Result<void> check_hosts(const EngineAddress& address);
+Result<void> check_hosts(const EngineAddress& address);
 
 /// Fails with `bad_configuration` if any server that answers fails NatsLogin::refuses_strangers(), and not just the one
 /// that this node would use first.
-[[nodiscard]] Result<void> check_logins_are_needed(const EngineAddress& address);
+Result<void> check_logins_are_needed(const EngineAddress& address);
 
 /// Checks that the connection is up, has the permissions that a node needs, and allows large enough messages. See
 /// NatsConnection::wait_until_tried() for the errors.
-[[nodiscard]] Result<void> check_connection(NatsConnection& connection, const EngineAddress& address);
+Result<void> check_connection(NatsConnection& connection, const EngineAddress& address);
 
 /// Returns the stream's state as reported by its leader, or nullopt if the stream does not exist. Fails with
 /// `unreachable` if the servers give no definite answer.
-[[nodiscard]] Result<std::optional<StreamFacts>> ask_for_stream(NatsConnection& connection,
-                                                                const EngineAddress& address);
+Result<std::optional<StreamFacts>> ask_for_stream(NatsConnection& connection, const EngineAddress& address);
 
 }  // namespace anel

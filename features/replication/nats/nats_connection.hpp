@@ -44,7 +44,7 @@ public:
 
     /// Waits until connected, or until every server has been tried once. Fails with `unreachable` if no server responds
     /// or accepts the login, or with `bad_configuration` if a file is unusable.
-    [[nodiscard]] Result<void> wait_until_tried();
+    Result<void> wait_until_tried();
     /// Returns false if the message was not sent. A true result does not guarantee delivery.
     bool publish(const NatsOutgoing& message);
     /// Sends a request to JetStream and waits for the response. A rejection is also reported as a warning.
@@ -67,8 +67,7 @@ public:
     [[nodiscard]] std::optional<JetStreamAnswer> recent_log_info();
     /// Tests permissions by publishing `{}` to some subjects and briefly subscribing to others. Fails with
     /// `unreachable` and the server's message if permission is denied.
-    [[nodiscard]] Result<void> try_subjects(const std::vector<std::string>& to_publish,
-                                            const std::vector<std::string>& to_subscribe);
+    Result<void> try_subjects(const std::vector<std::string>& to_publish, const std::vector<std::string>& to_subscribe);
 
     /// The `max_payload` of the current or most recent server. The limit includes headers.
     [[nodiscard]] std::size_t payload_bytes_max() const { return payload_bytes_max_; }
@@ -98,11 +97,11 @@ private:
     void keep_open(const std::stop_token& stop);
     /// Tries to connect to each server once.
     /// @param silent  a server that has stopped responding, which is tried last
-    [[nodiscard]] Result<Socket> open(const std::string& silent, const std::stop_token& stop);
+    Result<Socket> open(const std::string& silent, const std::stop_token& stop);
     /// Logs in, and reports a refusal.
-    [[nodiscard]] Result<NatsHandle> log_in(const std::string& server);
+    Result<NatsHandle> log_in(const std::string& server);
     /// Calls log_in() with an adaptive timeout.
-    [[nodiscard]] Result<NatsHandle> try_server(const std::string& server);
+    Result<NatsHandle> try_server(const std::string& server);
     /// Returns when this socket has to be replaced.
     /// @return a socket to a better server, or null if the caller has to open one
     [[nodiscard]] Socket watch(NatsSocket& current, const std::stop_token& stop);

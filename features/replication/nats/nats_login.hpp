@@ -27,11 +27,11 @@ public:
     /// `bad_configuration` if a file is unusable or the server needs no login.
     /// @param server  one of EngineAddress::servers
     /// @param timeout  the login timeout. The connection is later closed if a write blocks for twice this long
-    [[nodiscard]] Result<NatsHandle> to(const std::string& server, std::chrono::milliseconds timeout);
+    Result<NatsHandle> to(const std::string& server, std::chrono::milliseconds timeout);
     /// Tries to connect without credentials, because a server may announce a login and still let anybody in. Returns
     /// false if the server does not respond, and fails with `bad_configuration` if it accepts the connection. Servers
     /// on loopback always pass, and so do all with `allow_anonymous`.
-    [[nodiscard]] Result<bool> refuses_strangers(const std::string& server, std::chrono::milliseconds timeout) const;
+    Result<bool> refuses_strangers(const std::string& server, std::chrono::milliseconds timeout) const;
 
 private:
     EngineAddress address_;

@@ -26,7 +26,7 @@ public:
 
     /// Reads `/jsz` and `/varz`, which takes at most a few seconds.
     /// @param server  its client address
-    [[nodiscard]] Result<ServerFacts> facts_of(const Endpoint& server);
+    Result<ServerFacts> facts_of(const Endpoint& server);
     /// Returns the JSON text with which the server greets a new client, or nullopt if it is silent.
     [[nodiscard]] std::optional<std::string> greeting_of(const Endpoint& server) const;
     /// Reads `/healthz`, and the name from `/varz`.
@@ -34,9 +34,9 @@ public:
 
 private:
     [[nodiscard]] std::chrono::milliseconds timeout() const;
-    [[nodiscard]] Result<HttpResponse> fetch(const Endpoint& at, const char* path);
+    Result<HttpResponse> fetch(const Endpoint& at, const char* path);
     /// Returns the page's body if its status is 200.
-    [[nodiscard]] Result<std::string> get(const Endpoint& at, const char* path);
+    Result<std::string> get(const Endpoint& at, const char* path);
 
     HttpClient http_;
     const NatsConnection& connection_;

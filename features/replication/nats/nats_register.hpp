@@ -30,9 +30,9 @@ public:
     /// Broadcasts a claim for a node id, and waits until the server echoes it back. If several nodes claim the same id,
     /// the node with the lowest random number gets it. The numbers are chosen so that a node with a configured id
     /// always wins against a node that picked the id automatically.
-    [[nodiscard]] Result<NodeId> take_id(std::optional<NodeId> wanted) override;
+    Result<NodeId> take_id(std::optional<NodeId> wanted) override;
     /// Fails with `id_taken` if this node has lost its id to a live rival, which can happen after a long pause.
-    [[nodiscard]] Result<void> register_node(const Registration& own) override;
+    Result<void> register_node(const Registration& own) override;
     void deregister() override;
     [[nodiscard]] bool has_left(NodeId node, Incarnation incarnation) const override;
     const Registrations& refresh() override;

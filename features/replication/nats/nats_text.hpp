@@ -72,7 +72,7 @@ struct StreamFacts {
 [[nodiscard]] std::optional<LogReplicas> log_replicas_of(const JetStreamAnswer& info);
 
 /// Fails with `bad_configuration` if the stream is not a ledger or has an unknown layout version.
-[[nodiscard]] Result<StreamDescription> description_of(const StreamFacts& stream, const EngineAddress& address);
+Result<StreamDescription> description_of(const StreamFacts& stream, const EngineAddress& address);
 
 /// The header that specifies which position an append must follow. The servers store it with the entry.
 inline constexpr auto expected_header = "Nats-Expected-Last-Sequence";

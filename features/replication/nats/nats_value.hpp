@@ -18,8 +18,8 @@ public:
     NatsValue(std::shared_ptr<NatsConnection> connection, const EngineAddress& address, LedgerId ledger,
               std::string_view suffix);
 
-    [[nodiscard]] Result<Versioned> read() override;
-    [[nodiscard]] Result<bool> replace(std::uint64_t position, const std::string& text) override;
+    Result<Versioned> read() override;
+    Result<bool> replace(std::uint64_t position, const std::string& text) override;
     [[nodiscard]] std::size_t bytes_max() override;
 
 private:

@@ -28,7 +28,7 @@ struct ReplicaEnd {
 /// Appends a barrier, and waits while the engine is unavailable. Fails with `folder_unusable` if the log has diverged
 /// from the replica or has already discarded rounds that the replica needs. Fails with `unreachable` or
 /// `ledger_damaged` if an entry cannot be read.
-[[nodiscard]] Result<StartInLog> find_start(ReplicatedLog& log, const LogStart& start, const ReplicaEnd& replica);
+Result<StartInLog> find_start(ReplicatedLog& log, const LogStart& start, const ReplicaEnd& replica);
 
 /// Returns the fatal error for a running node whose log was replaced. The code is `unreachable` if the new log still
 /// contains the whole replica, so that a restart is enough. Otherwise it is `folder_unusable`.

@@ -37,10 +37,10 @@ public:
     /// Returns the id of the folder's ledger, or nullopt if it has none yet.
     /// Fails with `folder_unusable` if the folder cannot be opened or is marked as moved or unfinished, or like
     /// LedgerFile::open() or check_no_remains().
-    [[nodiscard]] static Result<std::optional<LedgerId>> id_of(const std::filesystem::path& folder);
+    static Result<std::optional<LedgerId>> id_of(const std::filesystem::path& folder);
     /// Fails with `folder_unusable` if, for example, another node is running on the folder.
     /// Also fails like FileLedger::open() or FileLedger::grant(), or like repair() while it adopts a copy.
-    [[nodiscard]] static Result<std::unique_ptr<LocalReplica>> open(Options options);
+    static Result<std::unique_ptr<LocalReplica>> open(Options options);
 
     [[nodiscard]] const std::filesystem::path& folder() const { return options_.folder; }
     [[nodiscard]] LedgerId id() const { return options_.id; }
@@ -48,28 +48,28 @@ public:
     [[nodiscard]] const Folders& folders() const { return ledger_->folders(); }
     /// Returns the starting point for a new log, or nullopt if this folder is not allowed to create one.
     /// Fails with `io_failed`.
-    [[nodiscard]] Result<std::optional<LogStart>> start_of_new_log() const;
+    Result<std::optional<LogStart>> start_of_new_log() const;
     /// Records that the folder belongs to a log. After this, it can neither create another log nor run as a standalone
     /// ring.
     /// Fails with `disk_full`, `io_failed` or `sync_failed`.
-    [[nodiscard]] Result<void> bind_to_log() const;
+    Result<void> bind_to_log() const;
 
     /// Writes the round that follows end(). Any error is fatal to the node.
     /// Fails like FileLedger::rotate() or FileLedger::commit(), or with `sync_failed` if the disk has lost the round.
-    [[nodiscard]] Result<void> write(LoggedRound next);
+    Result<void> write(LoggedRound next);
     /// Starts a sync in the background.
     void sync();
     [[nodiscard]] std::uint64_t unsynced_bytes() const { return unsynced_bytes_; }
 
     // These functions can fail like those of FileLedger, to which they forward.
-    [[nodiscard]] Result<void> make_durable() { return ledger_->make_durable(segment_, round()); }
-    [[nodiscard]] Result<void> check() const { return ledger_->check(); }
-    [[nodiscard]] Result<void> remove_foreign_text() {
+    Result<void> make_durable() { return ledger_->make_durable(segment_, round()); }
+    Result<void> check() const { return ledger_->check(); }
+    Result<void> remove_foreign_text() {
         return ledger_->has_foreign_text().transform([](bool) {});
     }
-    [[nodiscard]] Result<void> check_path() const { return ledger_->check_path(); }
-    [[nodiscard]] Result<History> read(Round applied) { return ledger_->read(applied); }
-    [[nodiscard]] Result<void> check_contains(const Tip& known) { return ledger_->check_contains(known); }
+    Result<void> check_path() const { return ledger_->check_path(); }
+    Result<History> read(Round applied) { return ledger_->read(applied); }
+    Result<void> check_contains(const Tip& known) { return ledger_->check_contains(known); }
     [[nodiscard]] bool has_free_space(std::size_t bytes) { return ledger_->has_free_space(bytes); }
     [[nodiscard]] const FileLedger::End& end() const { return end_; }
     [[nodiscard]] Round round() const { return end_.position.round; }
@@ -79,8 +79,8 @@ public:
 private:
     explicit LocalReplica(Options options) : options_{std::move(options)} {}
     /// Adopts the folder if it is an intact copy from another machine, and returns whether it did.
-    [[nodiscard]] Result<bool> take_over() const;
-    [[nodiscard]] Result<void> start();
+    Result<bool> take_over() const;
+    Result<void> start();
     void checkpoint();
 
     Options options_;

@@ -18,15 +18,14 @@ struct Mismatch {
 /// Fails with `io_failed`.
 /// @param own  the folder's ledger
 /// @param on_servers  the ledger that the servers have under `name`
-[[nodiscard]] Result<std::optional<Mismatch>> mismatch_of(const Folders& folders, LedgerId own, const std::string& name,
-                                                          std::optional<LedgerId> on_servers);
+Result<std::optional<Mismatch>> mismatch_of(const Folders& folders, LedgerId own, const std::string& name,
+                                            std::optional<LedgerId> on_servers);
 
 /// Fails like open_engine(), or with `folder_unusable` if the log belongs to another ledger. After a migration, the
 /// other replicas wait here until the first one has created the log.
 /// Also fails with `io_failed`. Instead of `log_missing`, it returns `bad_configuration` or `folder_unusable`.
 /// @param replica  null if the folder has no ledger yet
 /// @param format  the output format of a new ledger
-[[nodiscard]] Result<Engine> open_own_log(const EngineAddress& address, const LocalReplica* replica,
-                                          OutputFormat format);
+Result<Engine> open_own_log(const EngineAddress& address, const LocalReplica* replica, OutputFormat format);
 
 }  // namespace anel

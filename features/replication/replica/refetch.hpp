@@ -15,7 +15,7 @@ namespace anel {
 /// @param connect  called at most once, when the first damaged record is found. It returns the folder's log, or null if
 /// the servers do not have it
 /// @return the rounds whose records were replaced
-[[nodiscard]] Result<std::vector<Round>> refetch_damaged_rounds(const std::filesystem::path& folder,
-                                                                const std::function<Result<ReplicatedLog*>()>& connect);
+Result<std::vector<Round>> refetch_damaged_rounds(const std::filesystem::path& folder,
+                                                  const std::function<Result<ReplicatedLog*>()>& connect);
 
 }  // namespace anel

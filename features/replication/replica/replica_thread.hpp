@@ -28,12 +28,12 @@ public:
     /// The replica's end position and the state of its newest output file, including queued rounds.
     [[nodiscard]] const Position& end() const { return end_.position; }
     [[nodiscard]] const OutputFill& fill() const { return end_.fill; }
-    [[nodiscard]] Result<void> check() const;
+    Result<void> check() const;
 
     // These functions flush the queue, and then call the replica.
-    [[nodiscard]] Result<void> make_durable();
-    [[nodiscard]] Result<History> read(Round applied);
-    [[nodiscard]] Result<void> check_contains(const Tip& known);
+    Result<void> make_durable();
+    Result<History> read(Round applied);
+    Result<void> check_contains(const Tip& known);
     [[nodiscard]] bool has_free_space(std::size_t bytes);
 
 private:

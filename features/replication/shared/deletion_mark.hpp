@@ -12,7 +12,7 @@
 namespace anel {
 
 /// Fails with `folder_unusable` if a node must not start on an empty folder, or with `unreachable`.
-[[nodiscard]] Result<void> check_may_fetch_all(SharedValue& marks, NodeRegister& nodes, LedgerId ledger);
+Result<void> check_may_fetch_all(SharedValue& marks, NodeRegister& nodes, LedgerId ledger);
 
 /// Sets this node's mark. The returned thread changes it as soon as retention or `anel prune` announces a deletion. The
 /// arguments must outlive that thread.

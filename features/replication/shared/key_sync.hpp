@@ -42,7 +42,7 @@ public:
     /// `io_failed` if the local keys cannot be read.
     /// Also fails like open_key_folders() or server_certificate().
     /// @param value  must outlive this object
-    [[nodiscard]] static Result<std::unique_ptr<KeySync>> start(SharedValue& value, Options options);
+    static Result<std::unique_ptr<KeySync>> start(SharedValue& value, Options options);
     /// Tells the ring that this node no longer serves clients. The ports must already be closed.
     ~KeySync();
 
@@ -60,11 +60,11 @@ private:
         Clock::time_point since;
     };
     KeySync(SharedValue& value, Options options, Folders folders);
-    [[nodiscard]] Result<void> read_folder();
+    Result<void> read_folder();
     /// Runs one cycle and logs the result. Returns the delay before the next cycle.
     std::chrono::milliseconds turn();
     /// Returns false if another node wrote first.
-    [[nodiscard]] Result<bool> cycle();
+    Result<bool> cycle();
     void add_changes(SharedKeys& keys, const std::map<std::string, KeySet>& changes,
                      const std::vector<ClientFile>& secrets);
     void drop_silent_nodes(SharedKeys& keys);

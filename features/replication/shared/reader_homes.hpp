@@ -31,14 +31,14 @@ public:
     /// cannot be read.
     /// @return a lock that the caller must hold until it has created the reader. Otherwise, the periodic update would
     ///     unregister the name.
-    [[nodiscard]] ReadResult<std::unique_lock<std::mutex>> admit(const CommitCursor& request);
+    ReadResult<std::unique_lock<std::mutex>> admit(const CommitCursor& request);
 
 private:
     void run(const std::stop_token& stop);
     /// @param name  a reader to look up that is not in this folder, or an empty string
     /// @param claims_name  whether to register `name` for this folder if no other folder stores that reader
     /// @return the node last known to store `name`, if it is stored elsewhere
-    [[nodiscard]] Result<std::optional<NodeId>> update(const std::string& name, bool claims_name);
+    Result<std::optional<NodeId>> update(const std::string& name, bool claims_name);
 
     SharedValue& list_;
     const Folders& folders_;

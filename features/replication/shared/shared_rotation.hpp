@@ -13,6 +13,6 @@ namespace anel {
 /// Copies the ring's rotation policy to this folder. If the ring has no policy yet, or the folder has the
 /// `new_rotation` marker, publishes the folder's policy instead. Fails with `unreachable` if the servers do not
 /// respond or the policy keeps changing, or like read_settings() or replace_settings().
-[[nodiscard]] Result<void> share_rotation(SharedValue& value, const Folders& folders);
+Result<void> share_rotation(SharedValue& value, const Folders& folders);
 
 }  // namespace anel

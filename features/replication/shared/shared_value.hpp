@@ -25,9 +25,9 @@ public:
     virtual ~SharedValue() = default;
 
     /// The result may be stale. Only a successful replace() proves that it was current.
-    [[nodiscard]] virtual Result<Versioned> read() = 0;
+    virtual Result<Versioned> read() = 0;
     /// Returns false if the value has changed since `position`. After an error, the outcome is unknown.
-    [[nodiscard]] virtual Result<bool> replace(std::uint64_t position, const std::string& text) = 0;
+    virtual Result<bool> replace(std::uint64_t position, const std::string& text) = 0;
     /// The maximum size of the value.
     [[nodiscard]] virtual std::size_t bytes_max() = 0;
 };

@@ -17,6 +17,6 @@ struct RotateOptions {
 /// Ends the process after a signal that catch_signals() has caught. Fails like choose_ring(), with `bad_configuration`
 /// if the key is unusable, or with `io_failed` if the ring refuses or does not answer.
 /// @param command  its name, for the message after a signal
-[[nodiscard]] Result<void> rotate_now(const RotateOptions& options, const char* command);
+Result<void> rotate_now(const RotateOptions& options, const char* command);
 
 }  // namespace anel::command

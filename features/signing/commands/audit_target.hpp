@@ -14,7 +14,7 @@
 namespace anel::command {
 
 /// Fails with `bad_configuration` unless the folder is new or empty. Also fails like add_target_folder().
-[[nodiscard]] inline Result<Folders> make_audit_target(const std::filesystem::path& target) {
+inline Result<Folders> make_audit_target(const std::filesystem::path& target) {
     ANEL_TRY(add_target_folder(target));
     if (const auto created = Folder::create(target); !created)
         return failure(ErrorCode::bad_configuration,

@@ -17,7 +17,7 @@ struct CoveredHeads {
 };
 
 /// Fails with `malformed` if no head covers the message in time, or like HeadList.
-[[nodiscard]] inline Result<CoveredHeads> await_head(const std::string& heads, Sequence wanted, double timeout_s) {
+inline Result<CoveredHeads> await_head(const std::string& heads, Sequence wanted, double timeout_s) {
     constexpr double polls_per_second = 10;
     for (int polls = 0;; ++polls) {
         auto list = ANEL_TRY(signing::HeadList::open(heads));

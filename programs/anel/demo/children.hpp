@@ -36,7 +36,7 @@ public:
     ~Children() { stop("", std::chrono::milliseconds{0}); }
 
     /// Fails with `io_failed` if the program or its log cannot be opened.
-    [[nodiscard]] Result<void> start(const Spec& spec);
+    Result<void> start(const Spec& spec);
     /// Reaps the children that have exited, and calls `each` for every one.
     void reap(const std::function<void(const Child&)>& each);
     /// Calls `each` for every complete line that a child has logged since the last call.

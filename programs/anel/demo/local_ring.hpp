@@ -33,9 +33,9 @@ public:
     LocalRing(Options options, Children& children);
 
     /// Validates the options and checks that the client and feed ports are free. Fails with `bad_configuration`.
-    [[nodiscard]] static Result<void> check(const Options& options);
+    static Result<void> check(const Options& options);
     /// Fails like Children::start().
-    [[nodiscard]] Result<void> start();
+    Result<void> start();
     /// Returns true once every node accepts pushes. Gives up on a signal, on timeout, or if all nodes exit. Calls
     /// `ended` for each child that exits in the meantime.
     bool wait_serving(std::chrono::milliseconds timeout, const std::function<void(const Children::Child&)>& ended);

@@ -66,7 +66,7 @@ public:
     void add(const OutputFile& file, const IndexEntry& entry);
     /// Writes and syncs all entries, creating the folder and files if necessary.
     /// Also fails like make_folder() or write_durably().
-    [[nodiscard]] Result<void> write(const Folders& folders) const;
+    Result<void> write(const Folders& folders) const;
 
 private:
     /// Consecutive entries in one file.
@@ -81,12 +81,12 @@ private:
 /// A buffered reader for the index of one output file.
 class IndexReader {
 public:
-    [[nodiscard]] static Result<IndexReader> open(const Folders& folders, const OutputFile& file);
+    static Result<IndexReader> open(const Folders& folders, const OutputFile& file);
     /// Returns the first intact entry in [from, to], or nullopt if all are damaged or missing. The rounds must belong
     /// to this file.
-    [[nodiscard]] Result<std::optional<IndexEntry>> first_intact(Round from, Round to);
+    Result<std::optional<IndexEntry>> first_intact(Round from, Round to);
     /// Like first_intact(), but without applying IndexEntry::as_served().
-    [[nodiscard]] Result<std::optional<IndexEntry>> stored(Round from, Round to);
+    Result<std::optional<IndexEntry>> stored(Round from, Round to);
 
 private:
     File handle_;  ///< invalid if the index is missing
@@ -100,8 +100,8 @@ private:
 class IndexLookup {
 public:
     /// Like IndexReader::first_intact().
-    [[nodiscard]] Result<std::optional<IndexEntry>> first_intact(const Folders& folders, const Manifest& manifest,
-                                                                 Round from, Round to);
+    Result<std::optional<IndexEntry>> first_intact(const Folders& folders, const Manifest& manifest, Round from,
+                                                   Round to);
     void close() { index_.reset(); }
 
 private:
@@ -110,31 +110,30 @@ private:
 };
 
 /// Lists the output files that have an index, by number.
-[[nodiscard]] Result<std::vector<std::uint64_t>> list_indexed(const Folders& folders);
+Result<std::vector<std::uint64_t>> list_indexed(const Folders& folders);
 
 /// Returns the entry for the last non-empty round in a rotated file, or nullopt if there is none or the index is
 /// unusable.
 /// @param next  the output file that follows `file`
-[[nodiscard]] Result<std::optional<IndexEntry>> last_with_messages(const Folders& folders, const OutputFile& file,
-                                                                   const OutputFile& next);
+Result<std::optional<IndexEntry>> last_with_messages(const Folders& folders, const OutputFile& file,
+                                                     const OutputFile& next);
 
 /// Durably replaces the index of an expired file with its `.last` file. On `disk_full`, the index is kept.
 /// Also fails with `disk_full` or `sync_failed`.
 /// @param next  the output file that follows `file`
-[[nodiscard]] Result<void> drop_index(const Folders& folders, const OutputFile& file, const OutputFile& next);
+Result<void> drop_index(const Folders& folders, const OutputFile& file, const OutputFile& next);
 /// Deletes the `.last` files that a later one supersedes. This lists the index folder, so call it once after a series of
 /// drop_index() calls. Until then, the superseded files are harmless.
 /// Also fails with `sync_failed`.
-[[nodiscard]] Result<void> trim_last_entries(const Folders& folders);
+Result<void> trim_last_entries(const Folders& folders);
 
 /// Opens a file's index so that it stays readable if retention deletes it. Returns an invalid handle if it is
 /// missing.
-[[nodiscard]] Result<File> hold_index(const Folders& folders, const OutputFile& file);
+Result<File> hold_index(const Folders& folders, const OutputFile& file);
 
 /// Copies the index of each file in `manifest` to another ledger, and syncs the copies. Missing indexes are skipped.
 /// Also fails like make_folder() or copy_whole().
 /// @param newest  the result of hold_index() for the manifest's last file
-[[nodiscard]] Result<void> copy_index(const Folders& from, const Folders& to, const Manifest& manifest,
-                                      const File& newest);
+Result<void> copy_index(const Folders& from, const Folders& to, const Manifest& manifest, const File& newest);
 
 }  // namespace anel

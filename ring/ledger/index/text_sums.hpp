@@ -21,7 +21,7 @@ struct TextSum {
 
 /// Returns the CRC32C of the range, or nullopt if part of it cannot be read.
 /// Fails with the errors of `read`.
-[[nodiscard]] Result<std::optional<std::uint32_t>> crc_of_text(ReadAhead& ahead, const ReadAt& read, ByteRange bytes);
+Result<std::optional<std::uint32_t>> crc_of_text(ReadAhead& ahead, const ReadAt& read, ByteRange bytes);
 
 /// The text of one round, or a gap.
 struct TextPart {
@@ -59,7 +59,7 @@ struct IndexVisitor {
 /// Iterates over an output file using its index, without reading any text.
 /// Fails with `io_failed`, or with an error of `visitor`.
 /// @param gaps  a checkpoint's gaps, in ascending order
-[[nodiscard]] Result<void> walk_index(IndexReader& index, const OutputFile& file, const TextEnd& end,
-                                      std::span<const TextSum> gaps, const IndexVisitor& visitor);
+Result<void> walk_index(IndexReader& index, const OutputFile& file, const TextEnd& end, std::span<const TextSum> gaps,
+                        const IndexVisitor& visitor);
 
 }  // namespace anel

@@ -34,23 +34,23 @@ struct Checkpoint {
 
 /// Writes and syncs a checkpoint. Also succeeds if another node has already written one for the same round.
 /// Fails with `disk_full`, `io_failed` or `sync_failed`.
-[[nodiscard]] Result<void> write_checkpoint(const Folders& folders, LedgerId ledger, const Checkpoint& checkpoint);
+Result<void> write_checkpoint(const Folders& folders, LedgerId ledger, const Checkpoint& checkpoint);
 
 /// Returns the newest valid checkpoint, if any.
 /// Fails with `io_failed`, or with `unsupported` for another format version. A damaged checkpoint is skipped.
-[[nodiscard]] Result<std::optional<Checkpoint>> newest_checkpoint(const Folders& folders, LedgerId ledger);
+Result<std::optional<Checkpoint>> newest_checkpoint(const Folders& folders, LedgerId ledger);
 /// Reads an open checkpoint. Returns nullopt if it is damaged. Fails like newest_checkpoint().
-[[nodiscard]] Result<std::optional<Checkpoint>> read_checkpoint(const File& file, LedgerId ledger, Round round);
+Result<std::optional<Checkpoint>> read_checkpoint(const File& file, LedgerId ledger, Round round);
 /// A checkpoint that is open, but whose sessions and keys have not been read.
 struct UnreadCheckpoint {
     CheckpointMark mark;
     std::function<Result<Snapshot>()> read;  ///< fails like newest_checkpoint(), or with `ledger_damaged`
 };
 /// Returns the newest checkpoint only if it has more keys than a quiet ring keeps. Fails like newest_checkpoint().
-[[nodiscard]] Result<std::optional<UnreadCheckpoint>> newest_if_large(const Folders& folders, LedgerId ledger);
+Result<std::optional<UnreadCheckpoint>> newest_if_large(const Folders& folders, LedgerId ledger);
 /// Like newest_checkpoint(), but does not read the sessions.
 /// Fails like newest_checkpoint().
-[[nodiscard]] Result<std::optional<CheckpointMark>> newest_mark(const Folders& folders, LedgerId ledger);
+Result<std::optional<CheckpointMark>> newest_mark(const Folders& folders, LedgerId ledger);
 
 /// Returns the error to report when the newest checkpoint has a valid header but unreadable sessions.
 [[nodiscard]] std::unexpected<Error> checkpoint_is_damaged(const Folders& folders);
@@ -58,6 +58,6 @@ struct UnreadCheckpoint {
 /// Deletes the checkpoints before `mark`, and moves obsolete segments to the spare folder for reuse. No sync is needed:
 /// if a segment reappears after a power cut, the checkpoint shows that it is obsolete.
 /// Fails with `io_failed`.
-[[nodiscard]] Result<void> trim_below(const Folders& folders, const CheckpointMark& mark);
+Result<void> trim_below(const Folders& folders, const CheckpointMark& mark);
 
 }  // namespace anel

@@ -66,8 +66,8 @@ public:
 
     /// Returns null if the file does not exist. Fails with `ledger_damaged` for a bad header, or `unsupported` for an
     /// unknown version. Prefer LedgerView::open_segment(), which also detects trimmed segments.
-    [[nodiscard]] static Result<std::unique_ptr<Segment>> open(const Folders& folders, SegmentNumber number,
-                                                               LedgerId ledger, const BootId& boot, Access access);
+    static Result<std::unique_ptr<Segment>> open(const Folders& folders, SegmentNumber number, LedgerId ledger,
+                                                 const BootId& boot, Access access);
     /// The first two pages of a new segment.
     [[nodiscard]] static Bytes first_pages(SegmentHeader header);
     /// The position before the first record of a segment with this header.
@@ -98,19 +98,19 @@ public:
     }
     /// Marks the page that holds the counters as dirty. This allocates disk space for the counters, and ensures that
     /// the next full sync writes them even if an earlier write failed. May fail with `disk_full`.
-    [[nodiscard]] Result<void> touch_counters();
+    Result<void> touch_counters();
     /// Decides slot `slots` + 1. Returns false if the segment is sealed or the slot is taken. May fail with
     /// `disk_full`.
-    [[nodiscard]] Result<bool> try_decide(std::uint64_t slots);
+    Result<bool> try_decide(std::uint64_t slots);
     /// Seals the segment, but only if exactly `slots` are decided and nobody has sealed it.
-    [[nodiscard]] Result<bool> try_seal(std::uint64_t slots);
+    Result<bool> try_seal(std::uint64_t slots);
     /// Seals the segment unconditionally.
-    [[nodiscard]] Result<void> seal();
+    Result<void> seal();
     /// Counts the records in a sealed segment, and syncs them along with the seal. Nodes that race to start the next
     /// epoch may get different counts, but every count includes all acked rounds. The node that creates the next
     /// segment stores its count there, which makes it final. Fails with `sync_failed`, `ledger_damaged` or `disk_full`,
     /// or with `epoch_must_end` if a pinned record was lost.
-    [[nodiscard]] Result<std::uint64_t> complete();
+    Result<std::uint64_t> complete();
     void raise_durable(std::uint64_t slots);
 
     /// Signals to any node starting a new epoch that it must keep this slot's record, because this process may still
@@ -120,36 +120,36 @@ public:
     void unpin();
     /// Rewrites the records in these slots, so that the next sync covers them. See sync_thread.hpp.
     /// @return the rewritten bytes, which start at position_at(first - 1)
-    [[nodiscard]] Result<Bytes> write_again(std::uint64_t first, std::uint64_t last);
+    Result<Bytes> write_again(std::uint64_t first, std::uint64_t last);
 
     /// Sets the final count of decided slots, which is in the header of the next segment.
     void set_final_slots(std::uint64_t slots) { final_slots_ = slots; }
     [[nodiscard]] std::optional<std::uint64_t> final_slots() const { return final_slots_; }
     /// Counts the consecutive valid records. The first max(durable(), known) records must exist, or the call fails with
     /// `ledger_damaged`. Only their headers are verified.
-    [[nodiscard]] Result<std::uint64_t> count_records(std::uint64_t known = 0);
+    Result<std::uint64_t> count_records(std::uint64_t known = 0);
     /// Counts how many of the first `slots` records are on disk, bypassing the page cache.
-    [[nodiscard]] Result<std::uint64_t> count_stored(std::uint64_t known, std::uint64_t slots);
+    Result<std::uint64_t> count_stored(std::uint64_t known, std::uint64_t slots);
     /// Counts the records that no later epoch can discard, unless a power cut loses them.
-    [[nodiscard]] Result<std::uint64_t> count_kept(std::uint64_t known);
+    Result<std::uint64_t> count_kept(std::uint64_t known);
     /// Like count_kept(), but only the records that are on disk. It syncs those after the first `known`, and needs no
     /// write access.
-    [[nodiscard]] Result<std::uint64_t> count_durable(std::uint64_t known);
+    Result<std::uint64_t> count_durable(std::uint64_t known);
     /// Returns the final slot count if it is known. Otherwise, counts the valid records, as recovery would. A complete
     /// last record is included even if the counter does not show it as decided, because the counter update may have
     /// been lost.
-    [[nodiscard]] Result<std::uint64_t> slots() { return final_slots_ ? *final_slots_ : count_records(); }
+    Result<std::uint64_t> slots() { return final_slots_ ? *final_slots_ : count_records(); }
 
     /// Returns the position after `slots` records, reading headers as needed. May fail with `ledger_damaged`.
-    [[nodiscard]] Result<Position> position_at(std::uint64_t slots);
+    Result<Position> position_at(std::uint64_t slots);
     /// Returns the position after slots() records.
-    [[nodiscard]] Result<Position> tip() { return position_at(ANEL_TRY(slots())); }
-    [[nodiscard]] Result<RecordHeader> header_at(std::uint64_t slot);
+    Result<Position> tip() { return position_at(ANEL_TRY(slots())); }
+    Result<RecordHeader> header_at(std::uint64_t slot);
     /// Reads and verifies a record. Slots start at 1. The result points into `buffer`. May fail with `ledger_damaged`.
-    [[nodiscard]] Result<Record> read(std::uint64_t slot, Bytes& buffer);
+    Result<Record> read(std::uint64_t slot, Bytes& buffer);
     /// Reads and verifies the record that starts at the given position. Use this for sequential scans. The result
     /// points into `ahead`.
-    [[nodiscard]] Result<Record> read_after(const Position& before, ReadAhead& ahead) const;
+    Result<Record> read_after(const Position& before, ReadAhead& ahead) const;
     /// Adds a newly decided record to the cached offsets.
     void append(const RecordHeader& header);
     /// Returns the error for an unreadable record: `ledger_damaged` if the record is known to have been durable, and
@@ -163,7 +163,7 @@ private:
         return toggle_tag(decode_header(bytes), header_.life);
     }
     /// Counts the valid records, scanning from `at` up to slot `last`.
-    [[nodiscard]] Result<std::uint64_t> count_from(Position at, std::uint64_t last, const ReadAt& read) const;
+    Result<std::uint64_t> count_from(Position at, std::uint64_t last, const ReadAt& read) const;
 
     std::filesystem::path folder_;  ///< the data folder, for hints
     File handle_;

@@ -53,12 +53,12 @@ public:
     /// `epoch_must_end` if this node cannot confirm that the round is durable. The round is then either kept or
     /// discarded when the next epoch starts.
     /// Once any error has occurred, fails like check().
-    [[nodiscard]] Result<void> wait_durable(SegmentNumber segment, Round round);
+    Result<void> wait_durable(SegmentNumber segment, Round round);
     /// Returns the first error that occurred here or was passed to fail(). After an error, the node decides no more
     /// rounds.
     /// Fails with `sync_failed`, `io_failed`, `disk_full`, `ledger_damaged` or `modified_externally`. The checkpoint
     /// thread can also pass on `unsupported` or `folder_unusable`.
-    [[nodiscard]] Result<void> check();
+    Result<void> check();
     /// Records a fatal error and passes it to the callback once. No round is reported as durable afterwards.
     void fail(const Error& error);
 
@@ -84,7 +84,7 @@ private:
     void answer(std::unique_lock<Mutex>& lock);
     /// Returns the last round known to be durable.
     /// @param decided  a round that this node knows was decided
-    [[nodiscard]] Result<Round> sync(Watched& watched, Round decided);
+    Result<Round> sync(Watched& watched, Round decided);
 
     const LedgerFile& ledger_;
     DurableCallback callback_;

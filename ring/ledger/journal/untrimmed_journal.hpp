@@ -15,9 +15,9 @@ struct LedgerView {
     const LedgerFile& file;
     BootId boot;
     [[nodiscard]] LedgerId id() const { return file.identity().id; }
-    [[nodiscard]] Result<std::optional<CheckpointMark>> newest_mark() const;
+    Result<std::optional<CheckpointMark>> newest_mark() const;
     /// Whether the newest checkpoint has made this segment obsolete. If so, the file has been or will soon be unlinked.
-    [[nodiscard]] Result<bool> is_trimmed(SegmentNumber number) const;
+    Result<bool> is_trimmed(SegmentNumber number) const;
 
     /// Opens a segment by number. Returns null if the file does not exist or is obsolete.
     ///
@@ -26,14 +26,14 @@ struct LedgerView {
     /// name is free again. All nodes, including node 1, ignore that file because it is numbered below the checkpoint's
     /// segment.
     /// Also fails like Segment::open().
-    [[nodiscard]] Result<std::unique_ptr<Segment>> open_segment(SegmentNumber number, Access access) const;
+    Result<std::unique_ptr<Segment>> open_segment(SegmentNumber number, Access access) const;
 
     /// Fails with `epoch_must_end` if the journal has had a later segment.
-    [[nodiscard]] Result<void> check_is_newest(const Segment& segment) const;
+    Result<void> check_is_newest(const Segment& segment) const;
     /// Filters out false alarms from a check of output.txt. If a newer segment exists, other nodes may have changed the
     /// file while this node was paused, so `modified_externally` is converted to `epoch_must_end`. Other results are
     /// returned unchanged.
-    [[nodiscard]] Result<void> unless_superseded(const Segment& segment, Result<void> check) const;
+    Result<void> unless_superseded(const Segment& segment, Result<void> check) const;
 };
 
 struct UntrimmedJournal {
@@ -43,7 +43,7 @@ struct UntrimmedJournal {
 };
 
 /// Fails with `ledger_damaged` if a segment is missing.
-[[nodiscard]] Result<UntrimmedJournal> find_untrimmed_journal(const LedgerView& view);
+Result<UntrimmedJournal> find_untrimmed_journal(const LedgerView& view);
 
 /// Returns the error to report when a segment is missing but still needed.
 [[nodiscard]] std::unexpected<Error> missing_segment(const Folders& folders, SegmentNumber number);
@@ -56,7 +56,7 @@ public:
     /// Opens the next segment for reading, or returns null at the end of the journal. Fails with `try_again` if it was
     /// just trimmed.
     /// Also fails like Segment::open().
-    [[nodiscard]] Result<Segment*> next();
+    Result<Segment*> next();
     /// Whether the segment last returned by next() had no successor.
     [[nodiscard]] bool at_newest() const { return at_newest_; }
     /// Transfers ownership of the segment last returned by next(), so that it stays open.

@@ -32,7 +32,7 @@ public:
     ArchiveEncoder();
     /// Compresses up to `archive_frame_bytes` of text into one frame. The result is valid until the next call. Fails
     /// with `io_failed` if memory runs out.
-    [[nodiscard]] Result<BytesView> frame(BytesView text);
+    Result<BytesView> frame(BytesView text);
     /// Returns the seek table, which must be written after the last frame.
     [[nodiscard]] Bytes table() const;
 
@@ -59,14 +59,14 @@ class ArchiveReader {
 public:
     /// Reads the seek table, ignoring it if it does not match the file. May fail with `io_failed`.
     /// @param text_bytes  the expected uncompressed size
-    [[nodiscard]] static Result<ArchiveReader> open(const File& handle, std::uint64_t text_bytes);
+    static Result<ArchiveReader> open(const File& handle, std::uint64_t text_bytes);
 
     /// Like File::read(), but also stops at a damaged frame. Later frames remain readable if there is a seek table.
-    [[nodiscard]] Result<std::size_t> read(const File& handle, std::span<std::byte> into, std::uint64_t offset);
+    Result<std::size_t> read(const File& handle, std::span<std::byte> into, std::uint64_t offset);
     /// Checks how the archive ends. This decompresses the last frame, or the whole archive if there is no seek table.
-    [[nodiscard]] Result<ArchiveEnd> end(const File& handle);
+    Result<ArchiveEnd> end(const File& handle);
     /// Whether the archive ends cleanly and has the expected uncompressed size.
-    [[nodiscard]] Result<bool> is_complete(const File& handle);
+    Result<bool> is_complete(const File& handle);
     [[nodiscard]] bool has_met_damage() const { return has_met_damage_; }
 
 private:
@@ -80,14 +80,14 @@ private:
         ended,    ///< the file ended at a frame boundary
         damaged,  ///< the remaining data is truncated or invalid
     };
-    [[nodiscard]] Result<void> read_table(const File& handle);
+    Result<void> read_table(const File& handle);
     [[nodiscard]] std::uint64_t position() const { return text_begin_ + text_.size(); }
     void restart(const Start& start);
     /// Decompresses until `text_` includes `offset`, discarding text before `keep`. Returns false if the archive ends
     /// or is damaged before `offset`.
-    [[nodiscard]] Result<bool> reach(const File& handle, std::uint64_t offset, std::uint64_t keep);
+    Result<bool> reach(const File& handle, std::uint64_t offset, std::uint64_t keep);
     /// Appends the rest of the current frame to `text_`, or just one chunk if the frame is large.
-    [[nodiscard]] Result<void> unpack_piece(const File& handle);
+    Result<void> unpack_piece(const File& handle);
 
     std::uint64_t file_bytes_ = 0;
     std::uint64_t text_bytes_ = 0;

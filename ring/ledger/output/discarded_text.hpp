@@ -20,13 +20,13 @@ inline constexpr const char* discarded_folder = ".anel.discarded";
 /// Also fails like make_folder() or OutputReader::read().
 /// @param confirm  called after the text has been read; if it fails, no copy is kept and its error is returned
 /// @return the path of the copy, or nullopt if the range is blank
-[[nodiscard]] Result<std::optional<std::filesystem::path>> save_discarded_text(
-    const Folders& folders, const OutputReader& output, const ByteRange& range,
-    const std::function<Result<void>()>& confirm = {});
+Result<std::optional<std::filesystem::path>> save_discarded_text(const Folders& folders, const OutputReader& output,
+                                                                 const ByteRange& range,
+                                                                 const std::function<Result<void>()>& confirm = {});
 
 /// Durably keeps a rotated file or archive that a repair is about to replace, under a name such as
 /// `000003-1a2b3c4d.txt.zst`. Returns its path relative to the data folder. Fails like save_discarded_text().
-[[nodiscard]] Result<std::string> set_aside(const Folders& folders, const std::string& name);
+Result<std::string> set_aside(const Folders& folders, const std::string& name);
 
 /// An adoption renames `.anel` to this prefix and a number.
 inline constexpr std::string_view old_ledger_prefix = ".anel.old-";
@@ -34,14 +34,14 @@ inline constexpr std::string_view old_ledger_prefix = ".anel.old-";
 inline constexpr std::string_view last_file_prefix = "last-file.";
 /// Deletes the journal and indexes of each old ledger that has no round after output file `number`.
 /// Fails with `io_failed`.
-[[nodiscard]] Result<void> clear_old_ledgers(const Folders& folders, std::uint64_t number);
+Result<void> clear_old_ledgers(const Folders& folders, std::uint64_t number);
 
 /// Returns the names of the copies.
 /// Fails with `io_failed`.
-[[nodiscard]] Result<std::vector<std::string>> list_discarded_text(const Folders& folders);
+Result<std::vector<std::string>> list_discarded_text(const Folders& folders);
 
 /// Durably deletes the copies that were taken from output file `number` and from earlier files.
 /// Fails with `io_failed` or `sync_failed`.
-[[nodiscard]] Result<void> remove_discarded_text(const Folders& folders, std::uint64_t number);
+Result<void> remove_discarded_text(const Folders& folders, std::uint64_t number);
 
 }  // namespace anel

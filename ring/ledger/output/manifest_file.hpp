@@ -81,7 +81,7 @@ private:
 
 /// Fails with `ledger_damaged` if a damaged or missing entry is followed by valid ones.
 /// @param known  an earlier result. The chunks that it covers in full are not read again, so their damage goes unnoticed
-[[nodiscard]] Result<Manifest> read_manifest(const Folder& anel, const Manifest& known = {});
+Result<Manifest> read_manifest(const Folder& anel, const Manifest& known = {});
 
 /// The numbers of the output files that a manifest describes.
 struct ManifestRange {
@@ -90,10 +90,10 @@ struct ManifestRange {
 };
 /// Reads only the last chunk, so unlike read_manifest(), it does not detect damage to earlier ones.
 /// @param known  an earlier result of read_manifest(), or an empty manifest
-[[nodiscard]] Result<ManifestRange> read_manifest_range(const Folder& anel, const Manifest& known);
+Result<ManifestRange> read_manifest_range(const Folder& anel, const Manifest& known);
 
 /// Returns the entries that are intact in a damaged manifest.
-[[nodiscard]] Result<std::vector<OutputFile>> intact_manifest_entries(const Folder& anel);
+Result<std::vector<OutputFile>> intact_manifest_entries(const Folder& anel);
 /// Returns the number of the first entry that a manifest needs if all files before `oldest` have been deleted.
 [[nodiscard]] std::uint64_t first_manifest_entry(std::uint64_t oldest);
 
@@ -101,7 +101,7 @@ struct ManifestRange {
 [[nodiscard]] std::unexpected<Error> manifest_is_cut(const std::filesystem::path& folder);
 
 /// Writes and syncs a file's entry. All nodes derive it from the same segment header, so they write identical bytes.
-[[nodiscard]] Result<void> write_manifest_entry(const Folder& anel, const OutputFile& file);
+Result<void> write_manifest_entry(const Folder& anel, const OutputFile& file);
 
 /// A stored manifest that has the same entries, up to the file `newest`.
 struct EarlierManifest {
@@ -109,12 +109,11 @@ struct EarlierManifest {
     std::uint64_t newest = 0;
 };
 /// Writes and syncs the whole manifest for a new ledger. Where it can, it links the chunks of `earlier` instead.
-[[nodiscard]] Result<void> write_manifest(const Folder& anel, const Manifest& manifest,
-                                          const EarlierManifest& earlier = {});
+Result<void> write_manifest(const Folder& anel, const Manifest& manifest, const EarlierManifest& earlier = {});
 
 /// Deletes all chunks that precede the one containing file `removed`. If the disk is full, fails with `disk_full` and
 /// deletes nothing.
 /// @param removed  a file that retention has durably deleted, along with all earlier files
-[[nodiscard]] Result<void> trim_manifest(const Folder& anel, std::uint64_t removed);
+Result<void> trim_manifest(const Folder& anel, std::uint64_t removed);
 
 }  // namespace anel

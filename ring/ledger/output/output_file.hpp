@@ -55,6 +55,6 @@ inline constexpr std::string_view last_ending = ".last";
 
 /// Deletes unused hidden files numbered up to `file`. These are left behind by nodes that died or lost a race.
 /// Fails with `io_failed` if the data folder cannot be listed.
-[[nodiscard]] Result<void> trim_waiting_outputs(const Folders& folders, const OutputFile& file);
+Result<void> trim_waiting_outputs(const Folders& folders, const OutputFile& file);
 
 }  // namespace anel

@@ -29,41 +29,41 @@ public:
     /// Fails with `ledger_damaged` if the manifest is damaged, or with `folder_unusable` if output.txt is not a regular
     /// file.
     /// @param known  see read_manifest()
-    [[nodiscard]] static Result<std::optional<OutputReader>> open(const Folders& folders, const Manifest& known = {});
+    static Result<std::optional<OutputReader>> open(const Folders& folders, const Manifest& known = {});
     /// Use this instead of open() when output.txt is missing. The missing file is treated as empty.
     /// Fails with `ledger_damaged` if the manifest is damaged.
-    [[nodiscard]] static Result<OutputReader> open_without_newest(const Folders& folders);
+    static Result<OutputReader> open_without_newest(const Folders& folders);
     /// Uses `manifest` instead of the stored one, which is damaged. A missing output.txt is treated as empty.
-    [[nodiscard]] static Result<OutputReader> open_as(Manifest manifest, const Folders& folders);
+    static Result<OutputReader> open_as(Manifest manifest, const Folders& folders);
 
     [[nodiscard]] bool has_newest() const { return open_.rbegin()->second.handle.valid(); }
     /// Returns the file identity of output.txt.
     [[nodiscard]] const FileIdentity& identity() const { return open_.rbegin()->second.identity; }
     [[nodiscard]] const OutputFile& newest() const { return manifest_.back(); }
     [[nodiscard]] const Manifest& manifest() const { return manifest_; }
-    [[nodiscard]] Result<std::uint64_t> size() const;
+    Result<std::uint64_t> size() const;
     /// oldest() returns the oldest existing file, and begin() returns its starting offset.
-    [[nodiscard]] Result<OutputFile> oldest() const;
-    [[nodiscard]] Result<std::uint64_t> begin() const { return ANEL_TRY(oldest()).base; }
+    Result<OutputFile> oldest() const;
+    Result<std::uint64_t> begin() const { return ANEL_TRY(oldest()).base; }
     /// Returns the oldest file that was not deleted on purpose (see removals.hpp).
-    [[nodiscard]] Result<OutputFile> first_kept() const;
+    Result<OutputFile> first_kept() const;
     /// Returns that file only if it is missing.
-    [[nodiscard]] Result<std::optional<OutputFile>> first_missing() const { return missing_before(ANEL_TRY(oldest())); }
+    Result<std::optional<OutputFile>> first_missing() const { return missing_before(ANEL_TRY(oldest())); }
     /// Whether this offset is in a rotated file rather than in output.txt.
     [[nodiscard]] bool is_rotated(std::uint64_t offset) const { return offset < newest().base; }
     /// Whether retention has deleted this file and its index. Such a file is ignored even if it is restored, because
     /// its messages can no longer be located.
-    [[nodiscard]] Result<bool> is_expired(std::uint64_t file) const;
-    [[nodiscard]] Result<bool> is_removed(const OutputFile& file) const;
+    Result<bool> is_expired(std::uint64_t file) const;
+    Result<bool> is_removed(const OutputFile& file) const;
     /// Whether any part of the range lies in a deleted file.
-    [[nodiscard]] Result<bool> is_removed(const ByteRange& range) const;
+    Result<bool> is_removed(const ByteRange& range) const;
     /// Returns the uncompressed size of a rotated file, or nullopt if it was deleted.
-    [[nodiscard]] Result<std::optional<std::uint64_t>> size_of(const OutputFile& file) const;
+    Result<std::optional<std::uint64_t>> size_of(const OutputFile& file) const;
     /// Returns the file's archive, or nullopt if the text is not read from an archive.
     [[nodiscard]] std::optional<File> archive_of(const OutputFile& file) const;
     /// Returns the uncompressed size of the file's archive and whether it ends cleanly, or nullopt if there is no
     /// archive.
-    [[nodiscard]] Result<std::optional<ArchiveEnd>> archive_end(const OutputFile& file) const;
+    Result<std::optional<ArchiveEnd>> archive_end(const OutputFile& file) const;
     /// Returns the name of the plain file or archive that holds the text.
     [[nodiscard]] std::string name_of(const OutputFile& file) const;
     /// Returns the offset at which a file ends, or UINT64_MAX for the newest file.
@@ -71,33 +71,33 @@ public:
 
     /// Returns the number of bytes read. Reading stops early at the end of the output, or if a file is missing,
     /// truncated or cannot be decompressed.
-    [[nodiscard]] Result<std::size_t> read(std::span<std::byte> into, std::uint64_t offset) const;
+    Result<std::size_t> read(std::span<std::byte> into, std::uint64_t offset) const;
     /// Returns a function that calls read(). It must not outlive this object.
     [[nodiscard]] ReadAt text() const {
         return [this](std::span<std::byte> into, std::uint64_t at) { return read(into, at); };
     }
     /// Whether a range has nothing but spaces, line feeds and NUL bytes.
-    [[nodiscard]] Result<bool> is_blank(const ByteRange& range) const;
+    Result<bool> is_blank(const ByteRange& range) const;
     /// Whether the last line is complete. True for an empty output.
-    [[nodiscard]] Result<bool> ends_with_line_feed() const;
+    Result<bool> ends_with_line_feed() const;
     /// Whether the bytes at `offset` could have been left by a round that was lost in a crash. Such bytes start with
     /// the format's usual prefix, or with zeros if the page never reached the disk. Anything else was written by
     /// another program.
-    [[nodiscard]] Result<bool> has_torn_round_at(std::uint64_t offset, OutputFormat format) const;
+    Result<bool> has_torn_round_at(std::uint64_t offset, OutputFormat format) const;
     /// Returns the XXH3 of up to 64 KiB before `end` in output.txt, or 0 if `end` is in a rotated file. Fails with
     /// `modified_externally` if output.txt is too short.
-    [[nodiscard]] Result<std::uint64_t> tail_hash(std::uint64_t end) const;
+    Result<std::uint64_t> tail_hash(std::uint64_t end) const;
 
     /// Fails with `modified_externally` if another file has the name that a rotation gives to output.txt.
-    [[nodiscard]] Result<void> check_rotated_name() const;
+    Result<void> check_rotated_name() const;
     /// Whether the file still has its hidden name, because it has not become output.txt yet.
-    [[nodiscard]] Result<bool> waits(const OutputFile& file) const;
+    Result<bool> waits(const OutputFile& file) const;
 
     /// Reopens output.txt if `file` is newer than the open file. This does not modify the folder, so it is safe for
     /// read-only callers.
     /// Fails like open(), with `modified_externally` if output.txt has disappeared since it was opened, or with
     /// `ledger_damaged` if the manifest ends too early.
-    [[nodiscard]] Result<void> open_up_to(const OutputFile& file);
+    Result<void> open_up_to(const OutputFile& file);
     /// Closes all files that end at or before `offset`.
     void forget_below(std::uint64_t offset);
     /// Closes all files except output.txt. They are reopened on demand.
@@ -123,14 +123,14 @@ protected:
     };
     OutputReader(const Folders& folders, bool writable);
     /// Reads the manifest and opens the current output.txt. Returns false if it is missing.
-    [[nodiscard]] Result<bool> open_newest();
+    Result<bool> open_newest();
     /// Opens output.txt as the last file of `manifest`.
-    [[nodiscard]] Result<void> open_newest_as(Manifest manifest);
+    Result<void> open_newest_as(Manifest manifest);
     void set_manifest(Manifest manifest);
     /// @param access  the preferred open() mode; ignored by read-only instances
-    [[nodiscard]] Result<File> open_rotated(const std::string& file, int access) const;
+    Result<File> open_rotated(const std::string& file, int access) const;
     /// Returns the file with this number, opening it if necessary, or null if it was deleted.
-    [[nodiscard]] Result<OpenFile*> opened(std::uint64_t number) const;
+    Result<OpenFile*> opened(std::uint64_t number) const;
 
     Folder data_;
     Folder anel_;
@@ -139,18 +139,17 @@ protected:
     mutable std::map<std::uint64_t, OpenFile> open_;  ///< keyed by file number; always includes the newest
 
 private:
-    [[nodiscard]] Result<std::optional<OutputFile>> missing_before(const OutputFile& oldest) const;
-    [[nodiscard]] Result<File> open_output() const;
-    [[nodiscard]] Result<Manifest> stored_manifest() const;
+    Result<std::optional<OutputFile>> missing_before(const OutputFile& oldest) const;
+    Result<File> open_output() const;
+    Result<Manifest> stored_manifest() const;
     [[nodiscard]] std::uint64_t bytes_of_file(std::uint64_t number) const {
         return end_of(number) - manifest_.file(number).base;
     }
     /// Opens a rotated file in plain or compressed form. If both exist, prefers whichever is complete. The descriptor
     /// is invalid if neither exists.
-    [[nodiscard]] Result<OpenFile> open_text(std::uint64_t number) const;
-    [[nodiscard]] Result<ArchiveReader*> unpacker_of(const OpenFile& file) const;
-    [[nodiscard]] Result<std::size_t> read_file(std::uint64_t number, std::span<std::byte> into,
-                                                std::uint64_t at) const;
+    Result<OpenFile> open_text(std::uint64_t number) const;
+    Result<ArchiveReader*> unpacker_of(const OpenFile& file) const;
+    Result<std::size_t> read_file(std::uint64_t number, std::span<std::byte> into, std::uint64_t at) const;
 
     bool writable_;
     /// The decoder for the most recently read archive. It is stored separately from the descriptor, so that its state

@@ -21,28 +21,28 @@ public:
 
     /// Returns nullopt if output.txt is missing.
     /// Also fails like OutputReader::open().
-    [[nodiscard]] static Result<std::optional<OutputWriter>> open(const Folders& folders, const Manifest& known = {});
+    static Result<std::optional<OutputWriter>> open(const Folders& folders, const Manifest& known = {});
     /// Like open(), but fails with `modified_externally` if output.txt is missing.
-    [[nodiscard]] static Result<OutputWriter> reopen(const Folders& folders, const Manifest& known = {});
+    static Result<OutputWriter> reopen(const Folders& folders, const Manifest& known = {});
     /// Uses `manifest` instead of the stored one, which is damaged. Creates output.txt if it is missing.
-    [[nodiscard]] static Result<OutputWriter> open_as(Manifest manifest, const Folders& folders);
+    static Result<OutputWriter> open_as(Manifest manifest, const Folders& folders);
     /// Creates and syncs an empty output.txt if none exists.
-    [[nodiscard]] static Result<void> create(const Folders& folders);
+    static Result<void> create(const Folders& folders);
 
     /// Reserves space, so that a full disk is detected before a round is decided. Fails with `disk_full` or
     /// `io_failed`.
-    [[nodiscard]] Result<void> reserve(std::uint64_t from, std::uint64_t end);
+    Result<void> reserve(std::uint64_t from, std::uint64_t end);
     /// Writes text at an offset. Any part that belongs in a deleted or compressed file is discarded.
-    [[nodiscard]] Result<void> write(std::string_view text, std::uint64_t offset);
+    Result<void> write(std::string_view text, std::uint64_t offset);
     /// Writes only if the existing bytes differ, because backup tools and log shippers treat a modified rotated file as
     /// new.
-    [[nodiscard]] Result<void> write_if_missing(std::string_view text, std::uint64_t offset);
+    Result<void> write_if_missing(std::string_view text, std::uint64_t offset);
     /// Pads the range [begin, end) with spaces, using a newline as the last byte.
-    [[nodiscard]] Result<void> write_filler(std::uint64_t begin, std::uint64_t end);
+    Result<void> write_filler(std::uint64_t begin, std::uint64_t end);
     /// Truncates the output at offset `end`.
-    [[nodiscard]] Result<void> cut_off(std::uint64_t end);
+    Result<void> cut_off(std::uint64_t end);
     /// Makes all text after `from` durable.
-    [[nodiscard]] Result<void> make_durable(std::uint64_t from);
+    Result<void> make_durable(std::uint64_t from);
     /// Call this when [begin, end) becomes durable, to evict the same amount of old text from the page cache. This
     /// keeps unused text from filling memory. It also speeds up writes, which can reuse the freed pages.
     void evict_old_text(std::uint64_t begin, std::uint64_t end) const;
@@ -53,17 +53,17 @@ public:
     [[nodiscard]] Round opened_after() const { return open_.rbegin()->second.opened_after; }
     /// Whether make_durable() would report a failed write-back of this round's text. If not, the text has to be
     /// written again first.
-    [[nodiscard]] Result<bool> reports_write_errors(Round round, std::uint64_t offset) const;
+    Result<bool> reports_write_errors(Round round, std::uint64_t offset) const;
     /// Whether the page at this offset may have been written before this writer opened the file. If that earlier write
     /// failed, a sync can succeed without storing the page, even after new text is added to it (see drop_cache()).
-    [[nodiscard]] Result<bool> is_suspect(std::uint64_t offset) const;
+    Result<bool> is_suspect(std::uint64_t offset) const;
     /// Like read(), but bypasses the page cache and stays within one uncompressed file.
-    [[nodiscard]] Result<std::size_t> read_stored(std::span<std::byte> into, std::uint64_t offset) const;
+    Result<std::size_t> read_stored(std::span<std::byte> into, std::uint64_t offset) const;
     /// Whether the disk matches the page cache from `offset` onward.
-    [[nodiscard]] Result<bool> is_stored_from(std::uint64_t offset) const;
+    Result<bool> is_stored_from(std::uint64_t offset) const;
     /// Drops the cached pages of the file containing `offset` and all later files. This can discard unsynced text, so
     /// the caller must be able to restore that text from the journal.
-    [[nodiscard]] Result<void> drop_cache_from(std::uint64_t offset) const;
+    Result<void> drop_cache_from(std::uint64_t offset) const;
 
     /// Takes over the newer files that another writer has open.
     void take(OutputWriter other);
@@ -73,30 +73,30 @@ public:
 
     /// Fails with `modified_externally` if output.txt was replaced or the output is shorter than `bytes`. This is
     /// cheap.
-    [[nodiscard]] Result<void> check(std::uint64_t bytes) const;
+    Result<void> check(std::uint64_t bytes) const;
     /// Performs check() and returns size().
-    [[nodiscard]] Result<std::uint64_t> checked_size(std::uint64_t bytes) const;
+    Result<std::uint64_t> checked_size(std::uint64_t bytes) const;
     /// Fails with `modified_externally` if an existing file would block the next rotation.
-    [[nodiscard]] Result<void> check_next() const;
+    Result<void> check_next() const;
 
     // --- output_next_file.cpp --------------------------------------------------------------------
     /// Creates the next file under a hidden name. The file is renamed to output.txt after it has been recorded in a
     /// segment header. May fail with `disk_full`.
-    [[nodiscard]] Result<OutputFile> prepare_next() const;
+    Result<OutputFile> prepare_next() const;
     /// Renames the hidden file to output.txt, unless another node already has. May fail with `modified_externally`.
     /// Also fails like open_up_to().
-    [[nodiscard]] Result<void> rename_next(const OutputFile& file);
+    Result<void> rename_next(const OutputFile& file);
     /// Triggers inotify events on the rotated file, so that programs tailing it reopen output.txt. This happens once
     /// per rotation, and only while the new file is empty. If the call fails with `disk_full`, retry it later.
-    [[nodiscard]] Result<void> show_move();
+    Result<void> show_move();
 
 private:
     OutputWriter(const Folders& folders) : OutputReader{folders, true}, journal_{folders.journal} {}
     /// Like opened(), but keeps the file open so that write errors are reported. Returns null for an archive.
-    [[nodiscard]] Result<OpenFile*> opened_to_write(std::uint64_t number) const;
+    Result<OpenFile*> opened_to_write(std::uint64_t number) const;
     /// Returns the file containing `offset`, or null if it was deleted or compressed.
-    [[nodiscard]] Result<OpenFile*> plain_file_at(std::uint64_t offset) const;
-    [[nodiscard]] Result<void> name_rotated(const OutputFile& next);
+    Result<OpenFile*> plain_file_at(std::uint64_t offset) const;
+    Result<void> name_rotated(const OutputFile& next);
 
     Folder journal_;
     std::uint64_t shown_ = 1;  ///< the newest file for which show_move() has completed
@@ -104,7 +104,7 @@ private:
 
 /// Generates the padding that write_filler() would write for [begin, end), and passes it to `piece` in chunks.
 /// Fails with the errors of `piece`.
-[[nodiscard]] Result<void> for_each_filler(std::uint64_t begin, std::uint64_t end,
-                                           const std::function<Result<void>(std::string_view, std::uint64_t)>& piece);
+Result<void> for_each_filler(std::uint64_t begin, std::uint64_t end,
+                             const std::function<Result<void>(std::string_view, std::uint64_t)>& piece);
 
 }  // namespace anel

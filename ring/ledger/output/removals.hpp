@@ -21,14 +21,14 @@ inline constexpr const char* removals_folder = "removed";
 
 /// Returns nullopt if the ledger has no such record.
 /// @param anel  the ledger's folder
-[[nodiscard]] Result<std::optional<std::uint64_t>> removed_up_to(const Folder& anel);
+Result<std::optional<std::uint64_t>> removed_up_to(const Folder& anel);
 
 /// Durably records that the files up to `number` may be missing.
-[[nodiscard]] Result<void> record_removal(const Folders& folders, std::uint64_t number);
+Result<void> record_removal(const Folders& folders, std::uint64_t number);
 
 /// Begins the record in a ledger that has none, and accepts the oldest files that are missing by then. A full disk only
 /// postpones that.
-[[nodiscard]] Result<void> begin_removals(const Folders& folders, const OutputReader& output);
+Result<void> begin_removals(const Folders& folders, const OutputReader& output);
 
 /// Follows the name of the file that OutputReader::first_missing() returns.
 inline constexpr std::string_view missing_oldest = " is missing, and neither retention nor anel prune deleted it";

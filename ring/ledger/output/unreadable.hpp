@@ -12,7 +12,7 @@ namespace anel {
 /// Returns `fallback` if a read has failed with EIO, and the read's result otherwise.
 /// Fails with any error of `read` other than EIO.
 template <class T>
-[[nodiscard]] Result<T> if_unreadable(Result<T> read, T fallback) {
+Result<T> if_unreadable(Result<T> read, T fallback) {
     if (!read && read.error().error_number == EIO) return fallback;
     return read;
 }

@@ -40,7 +40,7 @@ public:
     /// pair changes, the port is rebound, which closes all connections. After an error, the port stays closed until a
     /// later call succeeds.
     /// Fails with `address_in_use`, or with `bad_configuration` for any other bind error or a missing key pair.
-    [[nodiscard]] Result<void> set_client_keys(const ClientKeys& keys);
+    Result<void> set_client_keys(const ClientKeys& keys);
     [[nodiscard]] bool keys_needed() const { return keys_.needed; }
     [[nodiscard]] bool has_stale_keys() const { return keys_.are_stale(); }
     /// Whether only some users of this machine are served, because the ring has no keys.
@@ -75,7 +75,7 @@ private:
         Outbox outbox;
     };
     [[nodiscard]] bool speaks_as_it_should() const;
-    [[nodiscard]] Result<void> bind_again();
+    Result<void> bind_again();
     /// Returns null if the key is not authorized for this port.
     [[nodiscard]] const KnownClient* client_of(const std::string& key) const;
 

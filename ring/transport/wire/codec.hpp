@@ -40,7 +40,7 @@ using ControlFrame = std::variant<ControlEnvelope, AskMetrics, Metrics>;
 
 [[nodiscard]] Bytes encode_control(const ControlFrame& frame);
 /// Fails with `malformed`, `too_large`, or `unsupported` for an unknown version or kind.
-[[nodiscard]] Result<ControlFrame> decode_control(BytesView frame);
+Result<ControlFrame> decode_control(BytesView frame);
 
 // --- links: one frame each -----------------------------------------------------------------------
 //
@@ -51,6 +51,6 @@ using ControlFrame = std::variant<ControlEnvelope, AskMetrics, Metrics>;
 [[nodiscard]] Bytes encode_link(const LinkMessage& message);
 /// Decodes a link message. Its bids point into `frame` instead of copying it.
 /// Fails with `malformed`, or with `unsupported` for an unknown version or kind.
-[[nodiscard]] Result<LinkMessage> decode_link(const Blob& frame);
+Result<LinkMessage> decode_link(const Blob& frame);
 
 }  // namespace anel

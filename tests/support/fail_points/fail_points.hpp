@@ -32,6 +32,6 @@ namespace anel::fail_points {
 
 /// Replaces the armed fail points with those in `text`, which may be empty. An invalid entry is reported as
 /// `bad_configuration`.
-[[nodiscard]] Result<void> arm(std::string_view text);
+Result<void> arm(std::string_view text);
 
 }  // namespace anel::fail_points

@@ -23,7 +23,7 @@ struct Machine {
         : server{&the_server}, rotation{the_rotation} {}
     ~Machine() { stop(); }  // stop first, because the ledger's thread writes to other fields
 
-    [[nodiscard]] Result<void> start(std::optional<BootId> boot = {}) {
+    Result<void> start(std::optional<BootId> boot = {}) {
         auto copy = LocalReplica::open(
             {.folder = folder.path(), .id = id, .checkpoint_rounds = 20, .sync_took = {}, .boot = boot});
         if (!copy) return std::unexpected{copy.error()};
@@ -65,7 +65,7 @@ struct Machine {
         static_cast<void>(tip());
         return test::output_of(folder.path());
     }
-    [[nodiscard]] Result<void> write(std::size_t filler = 0) {
+    Result<void> write(std::size_t filler = 0) {
         auto done = ledger->commit(segment, make_round(round + 1, "a", filler));
         if (done) ++round;
         return done;

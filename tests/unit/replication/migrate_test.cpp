@@ -24,7 +24,7 @@ struct StoppedRing {
         const auto ledger = test::must_open(test::options_for(old));
         test::must_append(*ledger, test::must_grant(*ledger, 0).segment, make_round(1));
     }
-    [[nodiscard]] Result<MigrationReport> move() const { return migrate(old.path(), {first.path(), second.path()}); }
+    Result<MigrationReport> move() const { return migrate(old.path(), {first.path(), second.path()}); }
     TestFolder old;
     TestFolder first;
     TestFolder second;

@@ -57,8 +57,8 @@ struct RetentionFixture {
         return there;
     }
     [[nodiscard]] Numbers indexed() { return list_indexed(ledger->folders()).value(); }
-    [[nodiscard]] ReadResult<CommittedCursor> commit_cursor(const std::string& name, std::uint64_t done,
-                                                            const NameUser& user = {}) const {
+    ReadResult<CommittedCursor> commit_cursor(const std::string& name, std::uint64_t done,
+                                              const NameUser& user = {}) const {
         return FolderReader{folder.path()}.commit_cursor({name, Cursor{.sequence = {done}}, true}, user);
     }
     [[nodiscard]] Cursor cursor_after(std::uint64_t sequence) const {

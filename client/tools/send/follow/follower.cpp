@@ -74,7 +74,7 @@ public:
         return ReadLines{};
     }
 
-    [[nodiscard]] Result<bool> has_ended() const override {
+    Result<bool> has_ended() const override {
         if (stop_ != Stop::done) return false;
         // Escape the message here, so that a file name containing a newline cannot inject a line that looks like our
         // own advice.

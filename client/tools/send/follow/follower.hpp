@@ -36,7 +36,6 @@ struct FollowContext {
 /// `options` and `state` must outlive the source. Fails with `bad_configuration` if an argument is a folder or a pipe,
 /// the state belongs to a different log, or the `--restart-at` line does not exist.
 /// While it looks for that line, it also fails like LineReader::of_log().
-[[nodiscard]] Result<std::unique_ptr<LineSource>> open_follower(const SendOptions& options, SendState& state,
-                                                                FollowContext context);
+Result<std::unique_ptr<LineSource>> open_follower(const SendOptions& options, SendState& state, FollowContext context);
 
 }  // namespace anel::command

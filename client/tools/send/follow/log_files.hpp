@@ -122,13 +122,13 @@ public:
 
     /// Opens the file if necessary. At the descriptor limit, this first closes the least recently written file.
     /// @return false if the caller must retry later, because all open files are busy or a scan is needed
-    [[nodiscard]] Result<bool> open(FollowedFile& file);
+    Result<bool> open(FollowedFile& file);
     /// Sets `text_bytes` by scanning backward over the file's trailing zeros. This may take several calls.
-    [[nodiscard]] Result<void> measure(FollowedFile& file);
+    Result<void> measure(FollowedFile& file);
     /// Records a file's size. If the file now contains unsent data, this clears `finished` and `successor`.
     void record_size(std::uint64_t key, std::uint64_t bytes);
     /// Marks the file as overwritten if its first lines have changed. For a new file, also records their fingerprint.
-    [[nodiscard]] Result<void> check_first_lines(FollowedFile& file);
+    Result<void> check_first_lines(FollowedFile& file);
     /// Checks whether an idle file was rewritten in place since the last call.
     void recheck(FollowedFile& file);
     /// Records that the file no longer matches its entry. The old contents count as deleted, and the next scan treats
@@ -159,7 +159,7 @@ public:
     /// Returns whether the file has been unchanged for at least `time`.
     [[nodiscard]] bool is_quiet(const FollowedFile& file, std::chrono::milliseconds time) const;
     /// Creates a reader at the start of an open file.
-    [[nodiscard]] Result<LineReader> text_of(const FollowedFile& file) const;
+    Result<LineReader> text_of(const FollowedFile& file) const;
     /// Returns the last bytes read from the file. The result is empty unless the file is being read or was closed
     /// recently.
     [[nodiscard]] Tail tail_of(std::uint64_t key);
@@ -196,7 +196,7 @@ private:
     [[nodiscard]] bool follows_plain_file(const FollowedFile& archive) const;
     void track(std::uint64_t key, const LogFile& listed);
     [[nodiscard]] std::uint64_t add_entry(const LogFile& file);
-    [[nodiscard]] Result<void> handle_change(FollowedFile& file);
+    Result<void> handle_change(FollowedFile& file);
     [[nodiscard]] bool close_idlest();
     void close(FollowedFile& file);
     void record_error(const ErrorSource& source, Error error);

@@ -49,15 +49,14 @@ struct LogFile {
     [[nodiscard]] bool is_of_log() const { return role >= Role::rotated; }
     /// Reads the identity, times and size from `opened`, or from `path` if that is invalid.
     /// @return false if the file does not exist or is not a regular file
-    [[nodiscard]] Result<bool> stat(const File& opened = {});
+    Result<bool> stat(const File& opened = {});
 };
 
 /// Opens a file for sending. A symbolic link owned by another user is followed only if that user has permission to read
 /// the target.
 /// @param link  if not empty, the file is looked up in the folder of this link's target
 /// @return an invalid handle if the file does not exist
-[[nodiscard]] Result<File> open_source_file(const std::filesystem::path& path, int flags,
-                                            const std::filesystem::path& link = {});
+Result<File> open_source_file(const std::filesystem::path& path, int flags, const std::filesystem::path& link = {});
 
 /// Defines the order in which files are first read. The live file comes last.
 [[nodiscard]] bool is_older(const LogFile& one, const LogFile& other);

@@ -16,32 +16,32 @@ public:
     /// Performs one step of the search for the file's original. When the search ends, we either start reading the file
     /// or mark it as a duplicate.
     /// @param is_stopping  true if the sender is shutting down and cannot wait for writers to pause
-    [[nodiscard]] Result<Turn> search(FollowedFile& file, bool is_stopping);
+    Result<Turn> search(FollowedFile& file, bool is_stopping);
     /// Returns an error if `shred` has overwritten a finished file with random bytes.
-    [[nodiscard]] Result<void> refuse_shredded(const FollowedFile& file);
+    Result<void> refuse_shredded(const FollowedFile& file);
 
 private:
     [[nodiscard]] const FileEntry& entry(std::uint64_t key) const { return state_.files.at(key); }
     [[nodiscard]] bool may_come_from(const FollowedFile& file, std::uint64_t key);
     [[nodiscard]] bool may_have_rest_of(const FollowedFile& file, std::uint64_t key);
     [[nodiscard]] bool is_being_sent(std::uint64_t key);
-    [[nodiscard]] Result<bool> probe_live_original(FollowedFile& live, const FollowedFile& file);
-    [[nodiscard]] Result<std::uint64_t> next_original(FollowedFile& file);
-    [[nodiscard]] Result<Turn> check_archive(FollowedFile& file, bool is_stopping);
-    [[nodiscard]] Result<Turn> compare(FollowedFile& file, bool is_stopping);
-    [[nodiscard]] Result<std::optional<bool>> is_prefix_of_original(FollowedFile& file);
+    Result<bool> probe_live_original(FollowedFile& live, const FollowedFile& file);
+    Result<std::uint64_t> next_original(FollowedFile& file);
+    Result<Turn> check_archive(FollowedFile& file, bool is_stopping);
+    Result<Turn> compare(FollowedFile& file, bool is_stopping);
+    Result<std::optional<bool>> is_prefix_of_original(FollowedFile& file);
     [[nodiscard]] MatchFacts gather_facts(const FollowedFile& file, Length length, bool is_stopping);
-    [[nodiscard]] Result<Turn> apply_verdict(FollowedFile& file, const MatchFacts& facts, bool is_stopping);
+    Result<Turn> apply_verdict(FollowedFile& file, const MatchFacts& facts, bool is_stopping);
     [[nodiscard]] Turn reject(FollowedFile& file);
     void record_successor(const FollowedFile& file, std::uint64_t key, const MatchFacts& facts);
-    [[nodiscard]] Result<void> inherit_from_original(FollowedFile& file, const MatchFacts& facts);
+    Result<void> inherit_from_original(FollowedFile& file, const MatchFacts& facts);
     void mark_duplicate(FollowedFile& file);
-    [[nodiscard]] Result<Turn> start_whole(FollowedFile& file);
-    [[nodiscard]] Result<bool> is_alike(const FollowedFile& file, std::uint64_t key);
+    Result<Turn> start_whole(FollowedFile& file);
+    Result<bool> is_alike(const FollowedFile& file, std::uint64_t key);
     [[nodiscard]] bool replaces_sent_file(const FollowedFile& file);
-    [[nodiscard]] Result<void> warn_if_alike(const FollowedFile& file);
-    [[nodiscard]] Result<bool> probe_unread_entry(const FollowedFile& file, std::uint64_t key);
-    [[nodiscard]] Result<void> succeed_unread_original(const FollowedFile& file);
+    Result<void> warn_if_alike(const FollowedFile& file);
+    Result<bool> probe_unread_entry(const FollowedFile& file, std::uint64_t key);
+    Result<void> succeed_unread_original(const FollowedFile& file);
 
     LogFiles& files_;
     const SendOptions& options_;

@@ -19,7 +19,7 @@ struct StatusAccess {
 
 /// `key_file` may be empty. Fails with `bad_configuration` if the file is unusable.
 /// Call this before entering the data folder, whose owner may be unable to read the key.
-[[nodiscard]] Result<StatusAccess> status_access(const std::filesystem::path& data, const std::string& key_file);
+Result<StatusAccess> status_access(const std::filesystem::path& data, const std::string& key_file);
 
 /// Returns one result per address (host:port), in order. A node that does not respond within `timeout_ms` gets an error
 /// result. So does a node that does not belong to the ring of `folder`, if that is set.

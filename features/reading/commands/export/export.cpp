@@ -51,7 +51,7 @@ public:
     }
 
     /// Fails if the log has messages, but the target has none and no rotation will ever bring any.
-    [[nodiscard]] ReadResult<void> check_not_futile() const {
+    ReadResult<void> check_not_futile() const {
         const Sequence first = manifest_.back().base_sequence.next();
         if (first > bounds_.end || bounds_.oldest < first || checked_ > 0) return {};
         const auto rotation = ANEL_TRY(read_settings(reader_.folders())).rotation_in_force();

@@ -19,23 +19,23 @@ public:
     /// use.
     /// Also fails like add_target_folder().
     /// @param format  `json`, `parsed_json` or `csv`
-    [[nodiscard]] static Result<ExportFolder> open(const std::filesystem::path& path, RowFormat format);
+    static Result<ExportFolder> open(const std::filesystem::path& path, RowFormat format);
 
     [[nodiscard]] const Folder& folder() const { return folder_; }
     [[nodiscard]] std::filesystem::path path_of(std::uint64_t file) const { return folder_.path_of(name_of(file)); }
     [[nodiscard]] bool has(std::uint64_t file) const;
     /// Returns the highest exported file number, or 0.
     /// Fails with `io_failed`.
-    [[nodiscard]] Result<std::uint64_t> newest() const;
+    Result<std::uint64_t> newest() const;
     /// Returns 0 if the exported file is missing. Users can create an empty file here to make the export skip the
     /// corresponding output file.
     [[nodiscard]] std::uint64_t size_of(std::uint64_t file) const { return folder_.size_of(name_of(file)); }
     /// Whether a line of the exported file begins with this text.
     /// Fails with `io_failed`.
-    [[nodiscard]] Result<bool> has_line(std::uint64_t file, std::string_view begin) const;
+    Result<bool> has_line(std::uint64_t file, std::string_view begin) const;
     /// Creates the file atomically, so that it is never seen incomplete, even after a power loss.
     /// Fails with an error of `rows`, or with `unreadable` if the file cannot be written.
-    [[nodiscard]] ReadResult<void> add(std::uint64_t file, const RowMaker& rows) const;
+    ReadResult<void> add(std::uint64_t file, const RowMaker& rows) const;
 
 private:
     ExportFolder(Folder folder, RowFormat format) : folder_{std::move(folder)}, format_{format} {}

@@ -21,16 +21,16 @@ public:
     /// writable, is a data folder, or is used by another mirror.
     /// Also fails with `io_failed`, with `unsupported` if a later release wrote the target, or like
     /// add_target_folder().
-    [[nodiscard]] static Result<std::unique_ptr<Mirror>> open(const std::filesystem::path& folder,
-                                                              const std::filesystem::path& target, Warn warn);
+    static Result<std::unique_ptr<Mirror>> open(const std::filesystem::path& folder,
+                                                const std::filesystem::path& target, Warn warn);
 
     /// Copies up to 64 MiB of new text, and returns whether the mirror is up to date. Safe to retry after an error.
     /// Fails like FolderReader::read(), with `no_ledger` until a node has recovered the output, or with `unreadable` if
     /// the target cannot be written.
-    [[nodiscard]] ReadResult<bool> update();
+    ReadResult<bool> update();
     /// Fails with `bad_configuration` if the target was deleted or has become a data folder. This error is permanent.
     /// Also fails with `io_failed`.
-    [[nodiscard]] Result<void> check_target() const;
+    Result<void> check_target() const;
 
 private:
     /// The contents of the state file. It is saved periodically, so that a restart need not compare everything.
@@ -47,23 +47,22 @@ private:
 
     Mirror(const std::filesystem::path& folder, std::filesystem::path target, Folder locked, Warn warn);
     /// Returns nullopt if the state is missing or damaged. Fails with `unsupported` if a later release wrote it.
-    [[nodiscard]] Result<std::optional<State>> load();
-    [[nodiscard]] Result<void> save();
-    [[nodiscard]] ReadResult<bool> has_same_history();
+    Result<std::optional<State>> load();
+    Result<void> save();
+    ReadResult<bool> has_same_history();
     /// Moves all mirrored files to a new folder, and resets the state.
-    [[nodiscard]] Result<void> set_aside(std::string_view why);
+    Result<void> set_aside(std::string_view why);
     /// Erases what the data folder has listed as erased since the last call.
-    [[nodiscard]] Result<void> follow_erasures();
+    Result<void> follow_erasures();
     /// @param end  the end offset of the durable output
-    [[nodiscard]] Result<Copied> copy_files(std::uint64_t end);
+    Result<Copied> copy_files(std::uint64_t end);
     /// Compares the mirrored file `name` with output file `number`, and appends any missing text.
     /// @param right  how many bytes are already known to match; updated as text is compared or copied
-    [[nodiscard]] Result<Copied> copy_file(std::uint64_t number, const std::string& name, std::uint64_t end,
-                                           std::uint64_t& right);
+    Result<Copied> copy_file(std::uint64_t number, const std::string& name, std::uint64_t end, std::uint64_t& right);
     /// Renames output.txt to its rotated name, or deletes it if the data folder no longer contains that file.
-    [[nodiscard]] Result<void> rotate();
-    [[nodiscard]] Result<void> remove_before(std::uint64_t oldest);
-    [[nodiscard]] Result<void> sync_output() const;
+    Result<void> rotate();
+    Result<void> remove_before(std::uint64_t oldest);
+    Result<void> sync_output() const;
 
     FolderReader reader_;
     std::filesystem::path path_;

@@ -20,12 +20,12 @@ public:
         : source_{std::move(source)}, before_{before}, after_{after} {}
 
     /// Prints the context between the previous match and this one. The caller prints the match itself.
-    [[nodiscard]] ReadResult<void> print_before(const Cursor& match, const Print& print);
+    ReadResult<void> print_before(const Cursor& match, const Print& print);
     /// Prints the context after the previous match, up to `last`. Waits for messages that have not arrived yet.
-    [[nodiscard]] ReadResult<void> print_after(Sequence last, const Print& print);
+    ReadResult<void> print_after(Sequence last, const Print& print);
 
 private:
-    [[nodiscard]] ReadResult<void> print_up_to(Sequence last, const Print& print);
+    ReadResult<void> print_up_to(Sequence last, const Print& print);
 
     std::unique_ptr<MessageSource> source_;
     std::uint64_t before_;

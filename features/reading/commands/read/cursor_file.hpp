@@ -12,14 +12,14 @@ namespace anel::command {
 class CursorFile {
 public:
     /// Fails with `bad_configuration` if the file is unreadable, does not contain a cursor, or is in use.
-    [[nodiscard]] static Result<CursorFile> open(std::filesystem::path path);
+    static Result<CursorFile> open(std::filesystem::path path);
 
     [[nodiscard]] std::string name() const { return path_.string(); }
     /// The cursor read by open(), or nullopt if the file was missing or empty.
     [[nodiscard]] const std::optional<Cursor>& found() const { return found_; }
     /// Replaces the file atomically. After a crash or power loss, it contains this cursor or an earlier one. Fails with
     /// `io_failed`.
-    [[nodiscard]] Result<void> save(const Cursor& cursor);
+    Result<void> save(const Cursor& cursor);
 
 private:
     std::filesystem::path path_;

@@ -39,14 +39,13 @@ public:
         return is_exact() || has_only_matches() || filter_.passes(message);
     }
 
-    [[nodiscard]] ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
-                                                            std::chrono::milliseconds wait) override;
-    [[nodiscard]] ReadResult<std::optional<Bounds>> find(const Search& search,
-                                                         std::chrono::milliseconds wait) override {
+    ReadResult<std::optional<ReadBatch>> read(const Cursor& cursor, std::size_t bytes,
+                                              std::chrono::milliseconds wait) override;
+    ReadResult<std::optional<Bounds>> find(const Search& search, std::chrono::milliseconds wait) override {
         return source_.find(search, wait);
     }
-    [[nodiscard]] ReadResult<std::optional<CommittedCursor>> commit_cursor(const CommitCursor& request,
-                                                                           std::chrono::milliseconds wait) override {
+    ReadResult<std::optional<CommittedCursor>> commit_cursor(const CommitCursor& request,
+                                                             std::chrono::milliseconds wait) override {
         return source_.commit_cursor(request, wait);
     }
 

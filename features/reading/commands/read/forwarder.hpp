@@ -41,7 +41,7 @@ private:
 
     // The following functions operate on the oldest batch, which must exist.
     /// Runs the command until it accepts the batch, or a part that narrow() has split off.
-    [[nodiscard]] ReadResult<void> deliver();
+    ReadResult<void> deliver();
     /// Runs the command once. Returns why the batch was not delivered, or an empty string.
     [[nodiscard]] std::string run_command();
     /// Splits a repeatedly failing batch in half to isolate a message that the command rejects. Returns whether it was

@@ -18,7 +18,7 @@ public:
     /// See RowWriter::is_verbatim().
     [[nodiscard]] bool is_verbatim(const RoundText& round) const { return !short_rows_ && writer_.is_verbatim(round); }
     /// Fails with `damaged` if the payload cannot be decoded, or with `unreadable` if the format cannot represent it.
-    [[nodiscard]] ReadResult<void> append(std::string& rows, const Match& match);
+    ReadResult<void> append(std::string& rows, const Match& match);
 
 private:
     [[nodiscard]] RowWriter make_writer() const;

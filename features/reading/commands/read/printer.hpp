@@ -19,8 +19,8 @@ public:
 
 private:
     [[nodiscard]] MatchContext::Print context_printer();
-    [[nodiscard]] ReadResult<void> write_rows();
-    [[nodiscard]] ReadResult<void> write(std::string_view text);
+    ReadResult<void> write_rows();
+    ReadResult<void> write(std::string_view text);
 
     MatchRows format_;
     std::optional<MatchContext>& context_;

@@ -13,21 +13,21 @@ public:
     SavedPosition(ReadOptions& options, NamedReader::Warn warn);
 
     /// Starts the selection where the name is, unless the reader has a position of its own.
-    [[nodiscard]] ReadResult<void> resume(Selection& selection);
+    ReadResult<void> resume(Selection& selection);
     /// Saves the start. Creates the name if it is new, and checks that it can be committed.
-    [[nodiscard]] ReadResult<void> begin(const Cursor& start, const Bounds& bounds);
+    ReadResult<void> begin(const Cursor& start, const Bounds& bounds);
     /// Records that everything up to here has been delivered. It is saved a few times a second, so a crash repeats the
     /// most recent messages.
-    [[nodiscard]] ReadResult<void> advance(const Cursor& delivered);
+    ReadResult<void> advance(const Cursor& delivered);
     /// Like advance(), but saves at once, and waits for the commit.
-    [[nodiscard]] ReadResult<void> save_now(const Cursor& delivered);
+    ReadResult<void> save_now(const Cursor& delivered);
     /// Saves the last position, even after Ctrl-C. Does not wait for the end of an outage.
-    [[nodiscard]] ReadResult<void> close();
+    ReadResult<void> close();
 
 private:
-    [[nodiscard]] ReadResult<void> take_name(const Cursor& start, const Bounds& bounds);
-    [[nodiscard]] ReadResult<void> await_commit(const Cursor& cursor);
-    [[nodiscard]] ReadResult<void> save();
+    ReadResult<void> take_name(const Cursor& start, const Bounds& bounds);
+    ReadResult<void> await_commit(const Cursor& cursor);
+    ReadResult<void> save();
 
     RetryingSource& source_;
     CursorFile* file_;  ///< may be null

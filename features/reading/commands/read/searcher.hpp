@@ -17,8 +17,8 @@ public:
 
     /// Searches some of the messages after `cursor`, but none after `last`. A result that does not advance the cursor
     /// means that the caller must read the next messages itself. Times out and fails like MessageSource::read().
-    [[nodiscard]] virtual ReadResult<std::optional<MatchList>> search(const Cursor& cursor, Sequence last,
-                                                                      std::chrono::milliseconds wait) = 0;
+    virtual ReadResult<std::optional<MatchList>> search(const Cursor& cursor, Sequence last,
+                                                        std::chrono::milliseconds wait) = 0;
     /// Whether nodes do the filtering. The caller then never reads for itself, and a search that starts at or after `last`
     /// waits for new messages.
     [[nodiscard]] virtual bool is_remote() const { return false; }

@@ -26,17 +26,17 @@ public:
     Sink& operator=(const Sink&) = delete;
     virtual ~Sink() = default;
 
-    [[nodiscard]] virtual ReadResult<void> add(const Match& match) = 0;
+    virtual ReadResult<void> add(const Match& match) = 0;
     /// Takes all messages of a round without parsing it. Returns false if the sink needs them one by one.
-    [[nodiscard]] virtual ReadResult<bool> add_whole(const RoundText& /*round*/) { return false; }
+    virtual ReadResult<bool> add_whole(const RoundText& /*round*/) { return false; }
     /// Called after each read, even if it returned nothing.
     /// @param examined  every match up to here has been added
-    [[nodiscard]] virtual ReadResult<void> flush(const Cursor& examined, Flush what) = 0;
+    virtual ReadResult<void> flush(const Cursor& examined, Flush what) = 0;
     /// Returns how long the next flush() can wait.
     [[nodiscard]] virtual std::chrono::milliseconds max_wait() const { return std::chrono::milliseconds::max(); }
     /// Called once the selection is complete, or an open-ended one has been stopped.
     /// @param last  the last message that the sink may show around its matches
-    [[nodiscard]] virtual ReadResult<void> finish(const Cursor& examined, Sequence last) = 0;
+    virtual ReadResult<void> finish(const Cursor& examined, Sequence last) = 0;
 };
 
 }  // namespace anel::command

@@ -35,7 +35,7 @@ auto await(const Ask& ask) -> decltype(ask(read_slice)) {
     return stopped();
 }
 
-[[nodiscard]] inline ReadResult<Bounds> await_bounds(MessageSource& source, const Search& search = {}) {
+inline ReadResult<Bounds> await_bounds(MessageSource& source, const Search& search = {}) {
     return *ANEL_TRY(await([&](auto wait) { return source.find(search, wait); }));
 }
 
