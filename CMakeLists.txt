@@ -55,9 +55,6 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(zmq REQUIRED IMPORTED_TARGET libzmq)
 # zmq.h needs none of the flags of libzmq's own dependencies.
 set_target_properties(PkgConfig::zmq PROPERTIES INTERFACE_INCLUDE_DIRECTORIES ${zmq_INCLUDEDIR} INTERFACE_COMPILE_OPTIONS "")
-if(NOT TARGET fmt::fmt)  # a parent project may bring its own
-  find_package(fmt REQUIRED)
-endif()
 find_package(Threads REQUIRED)
 # The C++ version of msgpack-c has headers only. We search for them directly, because the name of its CMake package
 # changes between releases, and on Debian 12 the C library has a package of the same name.

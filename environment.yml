@@ -20,7 +20,6 @@ dependencies:
   - msgpack-cxx
   - libboost-devel
   - prometheus-cpp
-  - fmt
   - nlohmann_json
   - tsl_robin_map
   - isa-l

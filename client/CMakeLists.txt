@@ -14,7 +14,7 @@ set_target_properties(anel_library PROPERTIES OUTPUT_NAME anel EXPORT_NAME clien
 target_include_directories(anel_library INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/client/include>
                                                   $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/common/include>)
 target_compile_features(anel_library INTERFACE cxx_std_23)
-target_link_libraries(anel_library INTERFACE PkgConfig::zmq fmt::fmt Threads::Threads)
+target_link_libraries(anel_library INTERFACE PkgConfig::zmq Threads::Threads)
 # It may become part of somebody's shared library. None of its symbols is meant to be replaced at run time.
 foreach(target anel_client anel_common)
   set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE ON)

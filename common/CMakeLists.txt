@@ -4,7 +4,7 @@ add_library(anel_common STATIC
   text/encoding.cpp text/small_file.cpp text/text_scan.cpp protocol/msgpack/field_reader.cpp
   reading/cursor.cpp reading/erased_line.cpp reading/field_names.cpp reading/named_reader.cpp reading/round_text.cpp
   reading/source.cpp reading/tailer.cpp)
-target_link_libraries(anel_common PUBLIC anel_flags fmt::fmt PRIVATE msgpack::cxx)
+target_link_libraries(anel_common PUBLIC anel_flags PRIVATE msgpack::cxx)
 target_include_directories(anel_common PUBLIC include)
 
 # The other folders are shared by the programs, and are not part of the client library.

@@ -6,12 +6,12 @@ file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/empty.cpp CONTENT "")
 
 # anel_profile(NAME FLAGS HEADER...): a set of compiler flags with its precompiled headers.
 function(anel_profile name flags)
-  set(common_headers <algorithm> <array> <atomic> <chrono> <condition_variable> <deque> <expected> <filesystem> <functional> <future>
-      <map> <memory> <mutex> <optional> <random> <set> <span> <string> <thread> <variant> <vector>
-      <fmt/format.h> <fmt/ranges.h>)
+  set(common_headers <algorithm> <array> <atomic> <chrono> <condition_variable> <deque> <expected> <filesystem> <format>
+      <functional> <future> <map> <memory> <mutex> <optional> <print> <random> <ranges> <set> <span>
+      <string> <thread> <variant> <vector>)
   add_library(profile_${name} OBJECT EXCLUDE_FROM_ALL ${PROJECT_BINARY_DIR}/empty.cpp)
   set_target_properties(profile_${name} PROPERTIES UNITY_BUILD OFF)
-  target_link_libraries(profile_${name} PRIVATE anel_flags fmt::fmt nlohmann_json::nlohmann_json)
+  target_link_libraries(profile_${name} PRIVATE anel_flags nlohmann_json::nlohmann_json)
   target_precompile_headers(profile_${name} PRIVATE ${common_headers} ${ARGN})
   # The sanitizer and debug presets already use little optimisation.
   if(NOT ANEL_SANITIZE AND NOT CMAKE_BUILD_TYPE STREQUAL Debug)

@@ -17,7 +17,7 @@ FROM debian:${ANEL_DEBIAN:-trixie}-slim AS base
 FROM base AS runtime-base
 # These are patterns, because each release of Debian has other versions of the libraries.
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends libzmq5 '^libfmt[0-9]+$' \
+    && apt-get install -y --no-install-recommends libzmq5 \
         '^libprometheus-cpp-core1[.][0-9]+$' libzstd1 libxxhash0 libisal2 \
         '^libssl3(t64)?$' zlib1g '^libboost-program-options1[.][0-9.]+$' \
     && rm -rf /var/lib/apt/lists/*
@@ -61,7 +61,7 @@ FROM mambaorg/micromamba:2 AS micromamba
 FROM base AS build
 RUN apt-get update \
     && apt-get install -y --no-install-recommends libc6-dev binutils ninja-build pkg-config libzmq3-dev cppzmq-dev \
-        libmsgpack-cxx-dev libboost-dev libboost-program-options-dev libfmt-dev \
+        libmsgpack-cxx-dev libboost-dev libboost-program-options-dev \
         nlohmann-json3-dev libxxhash-dev prometheus-cpp-dev libssl-dev libzstd-dev \
         zlib1g-dev libisal-dev robin-map-dev \
     && rm -rf /var/lib/apt/lists/*

@@ -1,7 +1,6 @@
 #include "anel/client.hpp"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <utility>
 
 #include "client/src/checks.hpp"
@@ -24,7 +23,7 @@ Outcome Client::send(std::string_view payload, Timestamp timestamp, std::chrono:
 Outcome Client::send(std::string_view payload, Timestamp timestamp, std::chrono::milliseconds timeout,
                      std::string_view idempotency_key) {
     if (idempotency_key.empty() || idempotency_key.size() > limits::idempotency_key_bytes_max) {
-        return Refused{Code::malformed, fmt::format("the idempotency key has {} bytes; it must have 1 to {}",
+        return Refused{Code::malformed, std::format("the idempotency key has {} bytes; it must have 1 to {}",
                                                     idempotency_key.size(), limits::idempotency_key_bytes_max)};
     }
     return shell_->send_keyed({"", idempotency_key, 0, ""}, {timestamp, payload}, timeout);

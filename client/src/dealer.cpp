@@ -1,6 +1,5 @@
 #include "client/src/dealer.hpp"
 
-#include <fmt/format.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
@@ -9,6 +8,7 @@
 #include <atomic>
 #include <cerrno>
 #include <cstring>
+#include <format>
 #include <utility>
 
 #include "client/src/clock.hpp"
@@ -44,7 +44,7 @@ void Dealer::open(const Endpoint& endpoint, const std::function<void(zmq::socket
     }
     prepare(socket_);
     static std::atomic<std::uint64_t> opened{0};  // use a unique name, because libzmq releases old ones asynchronously
-    const auto where = fmt::format("inproc://anel-monitor-{}", ++opened);
+    const auto where = std::format("inproc://anel-monitor-{}", ++opened);
     if (zmq_socket_monitor(socket_.handle(), where.c_str(), events) != 0) throw zmq::error_t{};
     monitor_ = zmq::socket_t{context_, zmq::socket_type::pair};
     monitor_.set(zmq::sockopt::linger, 0);

@@ -1,7 +1,8 @@
 #include "client/src/key.hpp"
 
-#include <fmt/format.h>
 #include <zmq.h>
+
+#include <format>
 
 #include "common/base/random_number.hpp"
 #include "common/protocol/certificate.hpp"
@@ -16,7 +17,7 @@ Result<Key> read_key(const std::filesystem::path& file) {
     if (!certificate) return bad_option(certificate.error().message());
     const auto server = certificate->metadata["server"];
     if (certificate->secret_key.empty() || !is_key(server)) {
-        return bad_option(fmt::format("{} is incomplete", file.string()),
+        return bad_option(std::format("{} is incomplete", file.string()),
                           "use the file that anel key new created for this client");
     }
     // The nodes check the rights, by their own copy.
@@ -32,7 +33,7 @@ std::string fresh_client_id(const Key& key) {
     auto id = key.id_template;
     if (!id.ends_with('*')) return id;
     id.pop_back();
-    return (id + fmt::format("{:016x}", random_number())).substr(0, limits::client_id_bytes_max);
+    return (id + std::format("{:016x}", random_number())).substr(0, limits::client_id_bytes_max);
 }
 
 }  // namespace anel::client

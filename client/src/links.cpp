@@ -1,11 +1,11 @@
 #include "client/src/links.hpp"
 
-#include <fmt/format.h>
 #include <poll.h>
 #include <sys/epoll.h>
 
 #include <algorithm>
 #include <array>
+#include <format>
 #include <utility>
 
 #include "client/src/checks.hpp"
@@ -101,7 +101,7 @@ std::optional<Input> Links::connect(Link& link) {
             throw zmq::error_t{};
     } catch (const zmq::error_t& error) {
         close(dealer);
-        return Disconnected{fmt::format("the address cannot be used: {}: {}", endpoint, error.what())};
+        return Disconnected{std::format("the address cannot be used: {}: {}", endpoint, error.what())};
     }
     return LookedUp{};
 }

@@ -1,6 +1,6 @@
-#include "anel/options.hpp"
+#include <format>
 
-#include <fmt/format.h>
+#include "anel/options.hpp"
 
 #include "client/src/checks.hpp"
 #include "client/src/node_directory.hpp"
@@ -24,7 +24,7 @@ Result<Endpoint> parse_address(const std::string& text) {
     auto host = text.substr(0, colon == std::string::npos ? 0 : colon);
     if (host.size() > 2 && host.front() == '[' && host.back() == ']') host = host.substr(1, host.size() - 2);
     if (!port || host.empty() || host.find_first_of(" \t\r\n/;\"'") != std::string::npos) {
-        return bad_option(fmt::format("'{}' is not host:port with a port from 1 to 65535", text));
+        return bad_option(std::format("'{}' is not host:port with a port from 1 to 65535", text));
     }
     return Endpoint{std::move(host), *port};
 }
@@ -42,13 +42,13 @@ static Result<std::vector<std::string>> nodes_in(const std::string& text) {
         auto last = std::optional{address.port};
         if (dots != std::string::npos) last = parse_port(std::string_view{one}.substr(dots + 2));
         if (!last || *last < address.port || *last >= address.port + limits::nodes_max) {
-            return bad_option(fmt::format("'{}' is not a range of ports such as 127.0.0.1:5001..5005", one));
+            return bad_option(std::format("'{}' is not a range of ports such as 127.0.0.1:5001..5005", one));
         }
         const auto host = address.host.find(':') == std::string::npos ? address.host : "[" + address.host + "]";
-        for (unsigned port = address.port; port <= *last; ++port) nodes.push_back(fmt::format("{}:{}", host, port));
+        for (unsigned port = address.port; port <= *last; ++port) nodes.push_back(std::format("{}:{}", host, port));
     }
     if (nodes.empty())
-        return bad_option(fmt::format("'{}' contains no node address", text),
+        return bad_option(std::format("'{}' contains no node address", text),
                           "provide a comma-separated list of host:port addresses");
     return nodes;
 }
@@ -63,15 +63,15 @@ Result<void> check(const Options& options) {
         if (!options.directory || node != options.directory->name()) ANEL_TRY(parse_address(node));
     }
     if (options.client_id.size() > limits::client_id_bytes_max) {
-        return bad_option(fmt::format("the client id has {} bytes; it must have 1 to {}", options.client_id.size(),
+        return bad_option(std::format("the client id has {} bytes; it must have 1 to {}", options.client_id.size(),
                                       limits::client_id_bytes_max));
     }
     if (options.client_id.starts_with(anonymous_prefix)) {
-        return bad_option(fmt::format("client id '{}': ids that begin with '{}' are reserved for the nodes",
+        return bad_option(std::format("client id '{}': ids that begin with '{}' are reserved for the nodes",
                                       options.client_id, anonymous_prefix));
     }
     if (options.batch_messages == 0 || options.batch_messages > limits::batch_messages_max) {
-        return bad_option(fmt::format("the batch size is {} messages; it must be 1 to {}", options.batch_messages,
+        return bad_option(std::format("the batch size is {} messages; it must be 1 to {}", options.batch_messages,
                                       limits::batch_messages_max));
     }
     if (options.message_bytes == 0) return bad_option("the message size limit must be above 0");

@@ -1,9 +1,8 @@
 // docs/internals/decisions/0051 explains how a restarted producer determines exactly how many of its messages were stored.
 #include "anel/producer.hpp"
 
-#include <fmt/format.h>
-
 #include <deque>
+#include <format>
 
 #include "client/src/clock.hpp"
 #include "client/src/fork_guard.hpp"
@@ -141,7 +140,7 @@ private:
             if (session.durable < state_.last) {
                 return producer_error(
                     Code::other_history,
-                    fmt::format("the ledger is missing the last {} acked to client id '{}'",
+                    std::format("the ledger is missing the last {} acked to client id '{}'",
                                 plural(state_.last.value - session.durable.value, "message"), options_.client_id));
             }
             if (is_first_run() && session.durable.value > 0)
@@ -163,7 +162,7 @@ private:
         state_ = {.count = state_.count};
         auto error = stale_error();
         if (const auto saved = save(); !saved) {
-            error.error().text += fmt::format(" (this error could not be stored: {})", saved.error().text);
+            error.error().text += std::format(" (this error could not be stored: {})", saved.error().text);
         }
         return error;
     }
@@ -171,7 +170,7 @@ private:
     [[nodiscard]] std::unexpected<ClientError> stale_error() const {
         return producer_error(
             Code::state_stale,
-            fmt::format("the ring has acked {} of client id '{}', more than the application has produced, so the "
+            std::format("the ring has acked {} of client id '{}', more than the application has produced, so the "
                         "application's data is an old copy. To continue, save Producer::state_at(count) as its state",
                         plural(state_.count, "message"), options_.client_id));
     }
@@ -217,7 +216,7 @@ std::expected<Taken, Refused> Producer::post(std::uint64_t first, std::span<cons
     if (!body_->is_running()) return std::unexpected{Refused{body_->why_not_running()}};
     if (first != *next)
         return std::unexpected{
-            Refused{Code::out_of_order, fmt::format("expected message {}, but got {}", *next, first)}};
+            Refused{Code::out_of_order, std::format("expected message {}, but got {}", *next, first)}};
     const auto taken = ANEL_TRY(body_->shell->push(payloads, timestamp, {}));
     *next += taken.count();
     return taken;

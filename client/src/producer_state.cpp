@@ -1,6 +1,6 @@
 #include "client/src/producer_state.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/text/lines.hpp"
 
@@ -18,15 +18,15 @@ std::string with_crc(std::string_view text) {
         crc ^= static_cast<unsigned char>(one);
         for (int bit = 0; bit < 8; ++bit) crc = (crc >> 1U) ^ ((crc & 1U) * 0xedb88320U);
     }
-    return fmt::format("{} {}", text, ~crc);
+    return std::format("{} {}", text, ~crc);
 }
 
 std::string to_text(const ProducerState& state) {
-    auto text = fmt::format("{} {} {} {} {} {:d} {} {} {} {}", state_version, state.count, state.last.value,
+    auto text = std::format("{} {} {} {} {} {:d} {} {} {} {}", state_version, state.count, state.last.value,
                             state.instance.value, state.session_epoch.value, state.is_reset, state.cursor.ledger.value,
                             state.cursor.sequence.value, state.cursor.hash, state.tried.size());
-    for (const auto instance : state.tried) text += fmt::format(" {}", instance.value);
-    for (const auto ledger : state.former_ledgers) text += fmt::format(" {}", ledger.value);
+    for (const auto instance : state.tried) text += std::format(" {}", instance.value);
+    for (const auto ledger : state.former_ledgers) text += std::format(" {}", ledger.value);
     return with_crc(text);
 }
 
@@ -44,7 +44,7 @@ std::expected<ProducerState, ClientError> parse_producer_state(std::string_view 
         if (numbers[0] <= state_version) continue;
         return std::unexpected{ClientError{
             Code::state_newer,
-            fmt::format(
+            std::format(
                 "the state is newer than this library (it has version {}, and this one reads up to {}): upgrade Anel",
                 numbers[0], state_version)}};
     }

@@ -1,8 +1,7 @@
 #include "anel/reader.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "client/src/checks.hpp"
 #include "client/src/clock.hpp"
@@ -26,7 +25,7 @@ Result<Selection> selection_of(const ReaderOptions& options) {
     }
     if (const auto* given = std::get_if<from::Cursor>(&options.start)) {
         const auto cursor = parse_cursor(given->text);
-        if (!cursor) return bad_option(fmt::format("'{}' is not a valid message cursor", given->text));
+        if (!cursor) return bad_option(std::format("'{}' is not a valid message cursor", given->text));
         selection.start = *cursor;
     }
     return selection;

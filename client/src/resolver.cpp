@@ -1,8 +1,7 @@
 #include "client/src/resolver.hpp"
 
-#include <fmt/format.h>
-
 #include <chrono>
+#include <format>
 #include <system_error>
 #include <thread>
 #include <utility>
@@ -37,7 +36,7 @@ std::optional<Result<std::string>> Resolver::resolve(const std::string& host) {
         std::thread{std::move(lookup)}.detach();
     } catch (const std::system_error& error) {
         return failure(ErrorCode::io_failed,
-                       fmt::format("the name '{}' cannot be resolved: {}", host, error.code().message()));
+                       std::format("the name '{}' cannot be resolved: {}", host, error.code().message()));
     }
     lookups_.emplace(host, std::move(pending));
     return std::nullopt;

@@ -1,6 +1,5 @@
 #include "client/src/shell.hpp"
 
-#include <fmt/format.h>
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
@@ -9,6 +8,7 @@
 #include <array>
 #include <csignal>
 #include <cstdio>
+#include <format>
 #include <system_error>
 
 #include "client/src/clock.hpp"
@@ -83,7 +83,7 @@ std::optional<Input> input_of(const zmq::message_t& frame, const Options& option
     const auto* replied = input ? std::get_if<Replied>(&*input) : nullptr;
     const auto* ring = replied ? std::get_if<NodesReply>(&replied->reply) : nullptr;
     if (ring == nullptr || !options.directory || !options.directory->is_foreign(ring->ledger)) return input;
-    return Disconnected{fmt::format("the node belongs to another ring than {}", options.directory->name())};
+    return Disconnected{std::format("the node belongs to another ring than {}", options.directory->name())};
 }
 
 }  // namespace
@@ -95,7 +95,7 @@ Result<ProcessLocal<Shell>> Shell::start(Options options, const std::optional<Cl
     std::optional<Key> key;
     if (options.key_file) key = ANEL_TRY(read_key(*options.key_file));
     if (options.client_id.empty()) {
-        options.client_id = key ? fresh_client_id(*key) : fmt::format("anel-{:016x}", random_number());
+        options.client_id = key ? fresh_client_id(*key) : std::format("anel-{:016x}", random_number());
         options.ephemeral = true;
         if (!key || key->id_template.ends_with('*')) options.claim_at_start = true;  // the id is random
     }
@@ -130,7 +130,7 @@ Shell::~Shell() {
     lock.unlock();
     (void)close(std::chrono::milliseconds{0}, OnClose::keep_session);
     if (left == 0) return;
-    outage_.warn(fmt::format("client '{}' was not closed: {} of its messages had no ack and may be lost; {}",
+    outage_.warn(std::format("client '{}' was not closed: {} of its messages had no ack and may be lost; {}",
                              options_.client_id, left, to_text(why)));
 }
 
@@ -366,7 +366,7 @@ void Shell::run() {
         if (leave) step(LeaveRequested{});
         if (stop) break;
         const auto error = last_error();
-        outage_.update(error ? fmt::format("client '{}': {}", options_.client_id, to_text(*error)) : "", now());
+        outage_.update(error ? std::format("client '{}': {}", options_.client_id, to_text(*error)) : "", now());
         std::array<pollfd, 2> descriptors{{{wake_fd_.get(), POLLIN, 0}, {links_.descriptor(), POLLIN, 0}}};
         const auto wait = links_.can_receive() ? 0 : poll_milliseconds(was_woken);
         link.unlock();
@@ -433,7 +433,7 @@ void Shell::deliver_loss(const Lost& lost) {
     }
     const auto begun = now();
     if (options_.on_lost) options_.on_lost(lost);
-    else std::fputs(fmt::format("anel: client '{}': {}\n", options_.client_id, lost.text).c_str(), stderr);
+    else std::fputs(std::format("anel: client '{}': {}\n", options_.client_id, lost.text).c_str(), stderr);
     in_callbacks_ += now() - begun;
 }
 

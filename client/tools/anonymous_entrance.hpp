@@ -1,8 +1,7 @@
 // The rule for a port that accepts messages without knowing their sender: a gateway without tokens, or a PULL port.
 #pragma once
 
-#include <fmt/format.h>
-
+#include <format>
 #include <string>
 
 #include "anel/options.hpp"
@@ -18,11 +17,11 @@ namespace anel::command {
 inline Result<void> check_lends_nothing(const std::string& bind, const std::string& key_file, const char* hint) {
     if (listens_on_network(bind)) {
         return failure(ErrorCode::bad_configuration,
-                       fmt::format("a port on {} would let anybody on the network write", bind), hint);
+                       std::format("a port on {} would let anybody on the network write", bind), hint);
     }
     if (key_file.empty()) return {};
     return failure(ErrorCode::bad_configuration,
-                   fmt::format("other users of this machine could write with the key {}", key_file), hint);
+                   std::format("other users of this machine could write with the key {}", key_file), hint);
 }
 
 /// Returns the ring's own rule for such a port. The folder may become visible only once the nodes have started.
@@ -36,8 +35,8 @@ inline Result<void> check_lends_nothing(const std::string& bind, const std::stri
 /// Explains a refusal by that rule.
 /// @param other_cures  options of the command that also let the peer in
 [[nodiscard]] inline std::string stranger_text(const Stranger& stranger, std::string_view other_cures) {
-    const auto who = stranger.user ? fmt::format("user {}", *stranger.user) : "a peer";
-    return fmt::format(
+    const auto who = stranger.user ? std::format("user {}", *stranger.user) : "a peer";
+    return std::format(
         "{} was refused, because this port serves only root, its own user, and local users who may read the ring's "
         "output.txt: add the user to that file's group and let this command see the folder (ANEL_DATA), or start it "
         "with {}{}{}",

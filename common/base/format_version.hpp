@@ -2,9 +2,8 @@
 // it would destroy it.
 #pragma once
 
-#include <fmt/format.h>
-
 #include <cstdint>
+#include <format>
 #include <string>
 #include <string_view>
 
@@ -19,7 +18,7 @@ namespace anel {
 [[nodiscard]] inline std::unexpected<Error> newer_format(std::string_view what, std::uint64_t found,
                                                          std::uint64_t known) {
     return failure(ErrorCode::unsupported,
-                   fmt::format("{} is newer than this program (it has format version {}, and this one reads up to {})",
+                   std::format("{} is newer than this program (it has format version {}, and this one reads up to {})",
                                what, found, known),
                    "do not modify it; upgrade Anel");
 }
@@ -28,7 +27,7 @@ namespace anel {
 /// @param what  the name of the folder or stream
 /// @param steps  how to migrate it
 [[nodiscard]] inline std::unexpected<Error> older_format(std::string_view what, std::string steps) {
-    return failure(ErrorCode::unsupported, fmt::format("{} was created by an older version of Anel", what),
+    return failure(ErrorCode::unsupported, std::format("{} was created by an older version of Anel", what),
                    std::move(steps));
 }
 
@@ -38,7 +37,7 @@ struct TextFormat {
     std::uint64_t version = 0;
 
     /// Returns the header line, including its newline.
-    [[nodiscard]] std::string first_line() const { return fmt::format("anel {} {}\n", name, version); }
+    [[nodiscard]] std::string first_line() const { return std::format("anel {} {}\n", name, version); }
 
     /// Consumes the first line of `text`, and returns whether it matches this format. Fails with `unsupported` if the
     /// version is newer.

@@ -1,16 +1,15 @@
 #include "common/cli/arguments.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
 #include <boost/program_options/options_description.hpp>
 #include <boost/program_options/parsers.hpp>
 #include <cstdlib>
+#include <format>
 #include <map>
 
 #include "common/base/try.hpp"
 #include "common/cli/quantity.hpp"
+#include "common/text/concat.hpp"
 #include "common/text/lines.hpp"
 
 namespace anel {
@@ -96,7 +95,7 @@ Result<void> store_quantity(const std::string& name, const Quantity& quantity, c
     if (!value || *value < quantity.least || *value > quantity.most) {
         const auto text_of = is_size ? bytes_text : milliseconds_text;
         return invalid_value(name, text,
-                             fmt::format("{} from {} to {}{}", is_size ? "a size" : "a duration",
+                             std::format("{} from {} to {}{}", is_size ? "a size" : "a duration",
                                          text_of(quantity.least), text_of(quantity.most), ambiguity_note(text)));
     }
     std::visit(Overloaded{[&](double* seconds) { *seconds = static_cast<double>(*value) / 1000; },
@@ -107,7 +106,7 @@ Result<void> store_quantity(const std::string& name, const Quantity& quantity, c
 
 Result<void> store_value(const Option& option, const std::string& text) {
     if (!option.one_of.empty() && std::ranges::count(option.one_of, text) == 0)
-        return invalid_value(option.name, text, fmt::format("one of {}", fmt::join(option.one_of, ", ")));
+        return invalid_value(option.name, text, std::format("one of {}", join(option.one_of, ", ")));
     if (const auto* quantity = std::get_if<Quantity>(&option.destination))
         return store_quantity(option.name, *quantity, text);
     std::string_view expected;  // set if the text is invalid
@@ -141,7 +140,7 @@ Result<void> check_combination(const Option& option, const GivenValues& given) {
 std::string default_of(const Option& option) {
     const Overloaded text_of{[](std::string* value) { return *value; }, []<class Number>(Number* value)
                                  requires std::is_arithmetic_v<Number>
-                             { return fmt::format("{}", *value); },
+                             { return std::format("{}", *value); },
                              [](const auto&) { return std::string{}; }};
     const auto* quantity = std::get_if<Quantity>(&option.destination);
     return quantity != nullptr ? std::visit(text_of, quantity->variable) : std::visit(text_of, option.destination);
@@ -151,7 +150,7 @@ std::string default_of(const Option& option) {
 std::string synopsis_of(const Option& option) {
     auto text = option.name;
     // Omit the value placeholder for aneld's settings, because the next line describes their values.
-    if (!option.one_of.empty()) text += fmt::format(" {{{}}}", fmt::join(option.one_of, ","));
+    if (!option.one_of.empty()) text += std::format(" {{{}}}", join(option.one_of, ","));
     else if (!is_flag(option) && option.heading == "Options")
         text += " " + (option.value_name.empty() ? "VALUE" : option.value_name);
     return is_list(option) ? text + " ..." : text;
@@ -191,8 +190,8 @@ Result<Request> parse_arguments(std::span<const Option> options, std::span<const
 
 std::string help_row(const std::string& left, const std::string& help) {
     constexpr std::size_t width = 28;
-    return left.size() < width ? fmt::format("  {:<{}}{}\n", left, width, help)
-                               : fmt::format("  {}\n  {:<{}}{}\n", left, "", width, help);
+    return left.size() < width ? std::format("  {:<{}}{}\n", left, width, help)
+                               : std::format("  {}\n  {:<{}}{}\n", left, "", width, help);
 }
 
 std::string options_help(const std::string& program, std::span<const Option> options, const std::string& operand) {
@@ -208,7 +207,7 @@ std::string options_help(const std::string& program, std::span<const Option> opt
     }
     auto text = usage + (operand.empty() ? "" : " " + operand) + "\n";
     if (!positionals.empty()) text += "\nPositionals:\n" + positionals;
-    for (const auto& [heading, lines] : rows) text += fmt::format("\n{}:\n{}", heading, lines);
+    for (const auto& [heading, lines] : rows) text += std::format("\n{}:\n{}", heading, lines);
     return text;
 }
 

@@ -2,9 +2,8 @@
 // scripts are all driven by this table. An argument can be an arbitrary message, so values are never altered.
 #pragma once
 
-#include <fmt/format.h>
-
 #include <cstdint>
+#include <format>
 #include <functional>
 #include <optional>
 #include <span>
@@ -75,7 +74,7 @@ template <class Value>
                                                    std::string_view expected) {
     const char* quote = std::is_arithmetic_v<Value> ? "" : "'";
     return failure(ErrorCode::bad_configuration,
-                   fmt::format("invalid {0} {1}{2}{1}: must be {3}", name, quote, value, expected));
+                   std::format("invalid {0} {1}{2}{1}: must be {3}", name, quote, value, expected));
 }
 
 /// The usage line and the options, for --help. docs/manual/manual.awk generates the man pages from this layout.

@@ -1,6 +1,5 @@
 #include "common/cli/console.hpp"
 
-#include <fmt/format.h>
 #include <signal.h>
 #include <unistd.h>
 
@@ -9,8 +8,10 @@
 #include <cctype>
 #include <csignal>
 #include <cstdlib>
+#include <print>
 #include <thread>
 
+#include "common/base/print_error.hpp"
 #include "common/text/escape.hpp"
 #include "common/text/lines.hpp"
 
@@ -68,18 +69,18 @@ void escape_for_terminal(std::string& lines, std::size_t begin) {
 
 void print_lines(std::string lines) {
     escape_for_terminal(lines);
-    fmt::print("{}", lines);
+    std::print("{}", lines);
 }
 
 int fail(const char* command, const std::string& text, int exit_code) {
-    fmt::print(stderr, "anel {}: {}\n", command, printable(text));
+    print_error("anel {}: {}\n", command, printable(text));
     return exit_code;
 }
 
 int fail(const char* command, const Error& error, int exit_code) {
     if (!error.hint.has_own_line) return fail(command, error.message(), exit_code);
     fail(command, error.cause, exit_code);
-    fmt::print(stderr, "what to do: {}\n", printable(error.hint.text));
+    print_error("what to do: {}\n", printable(error.hint.text));
     return exit_code;
 }
 

@@ -1,10 +1,9 @@
 #include "common/cli/quantity.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <format>
 #include <limits>
 #include <span>
 
@@ -78,7 +77,7 @@ std::optional<std::uint64_t> parse_quantity(std::string_view text, std::span<con
 std::string exact_text(std::uint64_t value, std::span<const Unit> units) {
     for (const auto& [factor, names] : units) {
         if (value != 0 && value % factor == 0)
-            return fmt::format("{}{}", value / factor, names.substr(0, names.find(' ')));
+            return std::format("{}{}", value / factor, names.substr(0, names.find(' ')));
     }
     return {};
 }
@@ -93,7 +92,7 @@ std::string ambiguity_note(std::string_view text) {
     auto fraction = std::string{text.substr(0, point + 4)};
     if (fraction.ends_with('0')) fraction.resize(std::max(fraction.find_last_not_of('0'), point + 1) + 1);
     else fraction += '0';
-    return fmt::format("; the point may also separate thousands, so write {}{} or {}{}", text.substr(0, point),
+    return std::format("; the point may also separate thousands, so write {}{} or {}{}", text.substr(0, point),
                        text.substr(point + 1), fraction, unit);
 }
 

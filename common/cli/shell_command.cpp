@@ -1,6 +1,5 @@
 #include "common/cli/shell_command.hpp"
 
-#include <fmt/format.h>
 #include <spawn.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -10,6 +9,7 @@
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
+#include <format>
 #include <optional>
 #include <thread>
 
@@ -94,8 +94,8 @@ Result<void> run_shell_command(const std::string& command, std::string_view inpu
     terminate_group(child);
     if (is_stopped || !status) return failure(ErrorCode::io_failed, "the command was stopped");
     return failure(ErrorCode::io_failed, WIFEXITED(*status)
-                                             ? fmt::format("the command exited with status {}", WEXITSTATUS(*status))
-                                             : fmt::format("the command was killed by signal {}", WTERMSIG(*status)));
+                                             ? std::format("the command exited with status {}", WEXITSTATUS(*status))
+                                             : std::format("the command was killed by signal {}", WTERMSIG(*status)));
 }
 
 }  // namespace anel::command

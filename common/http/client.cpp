@@ -1,11 +1,10 @@
 #include "common/http/client.hpp"
 #include "common/os/address.hpp"
 
-#include <fmt/format.h>
-
 #include <array>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
+#include <format>
 #include <mutex>
 
 #include "common/base/try.hpp"
@@ -32,7 +31,7 @@ public:
         }
         if (error_) return unreachable(error_.message());
         if (stream_.tls() != nullptr) ANEL_TRY(shake_hands(server.host));
-        request_ = fmt::format("GET {} HTTP/1.1\r\nHost: {}\r\n\r\n", path, to_text(server));
+        request_ = std::format("GET {} HTTP/1.1\r\nHost: {}\r\n\r\n", path, to_text(server));
         stream_.write(request_, record_);
         if (!await()) return unreachable(error_.message());
         return read_answer();

@@ -1,11 +1,10 @@
 #include "common/http/connection.hpp"
 
-#include <fmt/format.h>
-
 #include <array>
 #include <boost/asio/post.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
+#include <format>
 #include <forward_list>
 #include <map>
 
@@ -67,10 +66,10 @@ public:
         }
         keep_alive_ = keep_alive_ && !all_.is_draining_;
         auto text =
-            fmt::format("HTTP/1.1 {} {}\r\nConnection: {}\r\n{}Content-Type: {}\r\nContent-Length: {}\r\n",
+            std::format("HTTP/1.1 {} {}\r\nConnection: {}\r\n{}Content-Type: {}\r\nContent-Length: {}\r\n",
                         answer.status, view_of(http::obsolete_reason(static_cast<http::status>(answer.status))),
                         keep_alive_ ? "keep-alive" : "close", all_.options_.headers, answer.content_type, body_bytes);
-        for (const auto& [name, value] : answer.headers) text += fmt::format("{}: {}\r\n", name, value);
+        for (const auto& [name, value] : answer.headers) text += std::format("{}: {}\r\n", name, value);
         text += "\r\n";
         if (!is_head_) {
             text += answer.body;
@@ -197,7 +196,7 @@ private:
         if (error == http::error::header_limit || header_bytes_ > header_bytes_max ||
             (needs_more && input_.size() > header_bytes_max)) {
             refuse(plain_answer(
-                431, fmt::format("the request headers are too large; the limit is {} bytes", header_bytes_max)));
+                431, std::format("the request headers are too large; the limit is {} bytes", header_bytes_max)));
         } else if (error && !needs_more) {
             refuse(plain_answer(400, "this is not an HTTP request: " + error.message()));
         }
@@ -264,7 +263,7 @@ private:
 
     void refuse_large_body() {
         refuse(plain_answer(413,
-                            fmt::format("the body is too large; the limit is {} bytes", all_.options_.body_bytes_max)));
+                            std::format("the body is too large; the limit is {} bytes", all_.options_.body_bytes_max)));
     }
 
     // --- writing ---------------------------------------------------------------------------------

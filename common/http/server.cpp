@@ -1,10 +1,11 @@
 #include "common/http/server.hpp"
 
-#include <fmt/format.h>
 #include <netinet/tcp.h>
 
 #include <boost/asio/ip/v6_only.hpp>
 #include <boost/asio/post.hpp>
+
+#include <format>
 
 #include "common/base/try.hpp"
 #include "common/http/connection.hpp"
@@ -115,7 +116,7 @@ Result<std::unique_ptr<HttpServer>> HttpServer::listen(const std::vector<std::st
         if (!error) continue;
         return failure(
             error == boost::asio::error::address_in_use ? ErrorCode::address_in_use : ErrorCode::bad_configuration,
-            fmt::format("http://{}:{}: {}", host, port, error.message()));
+            std::format("http://{}:{}: {}", host, port, error.message()));
     }
     return server;
 }

@@ -1,12 +1,12 @@
 #include "common/os/log.hpp"
 
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <atomic>
 #include <cstdio>
+#include <format>
 #include <mutex>
 
 #include "common/os/clock.hpp"
@@ -50,8 +50,8 @@ public:
     void write(LogLevel level, std::string_view text) {
         const std::lock_guard lock{mutex_};
         const auto& names = names_of(level);
-        const auto start = to_journal_ ? std::string{names.priority} : fmt::format("{} {} ", log_time(), names.letter);
-        writer_.write(fmt::format("{}{}{}\n", start, name_, text));
+        const auto start = to_journal_ ? std::string{names.priority} : std::format("{} {} ", log_time(), names.letter);
+        writer_.write(std::format("{}{}{}\n", start, name_, text));
     }
     void set_name(std::string name) {
         const std::lock_guard lock{mutex_};
@@ -62,7 +62,7 @@ public:
 private:
     void report_dropped(std::uint64_t lines) {
         write(LogLevel::warning,
-              fmt::format("dropped {}, because standard error was not being read", plural(lines, "log line")));
+              std::format("dropped {}, because standard error was not being read", plural(lines, "log line")));
     }
 
     bool to_journal_ = logs_to_journal();
@@ -75,9 +75,9 @@ private:
 
 bool is_logged(LogLevel level) { return static_cast<std::size_t>(level) >= lowest_log_level; }
 
-void write_log(LogLevel level, fmt::string_view format, fmt::format_args arguments) {
+void write_log(LogLevel level, std::string_view format, std::format_args arguments) {
     if (!is_logged(level)) return;
-    const auto text = fmt::vformat(format, arguments);
+    const auto text = std::vformat(format, arguments);
     if (is_log_started) StderrLog::get().write(level, text);
     else std::fputs((text + '\n').c_str(), stderr);
 }
@@ -92,14 +92,14 @@ void start_log(const std::string& level) {
 void silence_log() { lowest_log_level = level_names.size(); }
 
 void name_in_log(std::optional<NodeId> id) {
-    StderrLog::get().set_name(fmt::format("node {}: ", id ? std::to_string(id->value) : "?"));
+    StderrLog::get().set_name(std::format("node {}: ", id ? std::to_string(id->value) : "?"));
 }
 
 void finish_log(const std::string& last_line) { StderrLog::get().finish(last_line); }
 
 int report_exit(const ExitStatus& status) {
     const auto prefix = names_of(status.exit_code == 0 ? LogLevel::info : LogLevel::error).priority;
-    finish_log(status.text.empty() ? "" : fmt::format("{}aneld: {}\n", logs_to_journal() ? prefix : "", status.text));
+    finish_log(status.text.empty() ? "" : std::format("{}aneld: {}\n", logs_to_journal() ? prefix : "", status.text));
     return status.exit_code;
 }
 

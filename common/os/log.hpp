@@ -2,8 +2,7 @@
 // timestamps, it starts with the priority instead (sd-daemon(3)).
 #pragma once
 
-#include <fmt/core.h>
-
+#include <format>
 #include <optional>
 #include <string>
 
@@ -18,29 +17,23 @@ enum class LogLevel { debug, info, warning, error };
 
 /// Formats and writes one line, unless its level is disabled. Thread-safe. If standard error is not being read, lines
 /// are queued, and are dropped once the queue is full (log_writer.hpp).
-void write_log(LogLevel level, fmt::string_view format, fmt::format_args arguments);
-
-/// fmt 12 deprecates the implicit conversion, but fmt 9 has no get().
-fmt::string_view format_text(const auto& format) {
-    if constexpr (requires { format.get(); }) return format.get();
-    else return format;
-}
+void write_log(LogLevel level, std::string_view format, std::format_args arguments);
 
 template <class... Args>
-void log_debug(fmt::format_string<Args...> format, Args&&... args) {
-    write_log(LogLevel::debug, format_text(format), fmt::make_format_args(args...));
+void log_debug(std::format_string<Args...> format, Args&&... args) {
+    write_log(LogLevel::debug, format.get(), std::make_format_args(args...));
 }
 template <class... Args>
-void log_info(fmt::format_string<Args...> format, Args&&... args) {
-    write_log(LogLevel::info, format_text(format), fmt::make_format_args(args...));
+void log_info(std::format_string<Args...> format, Args&&... args) {
+    write_log(LogLevel::info, format.get(), std::make_format_args(args...));
 }
 template <class... Args>
-void log_warning(fmt::format_string<Args...> format, Args&&... args) {
-    write_log(LogLevel::warning, format_text(format), fmt::make_format_args(args...));
+void log_warning(std::format_string<Args...> format, Args&&... args) {
+    write_log(LogLevel::warning, format.get(), std::make_format_args(args...));
 }
 template <class... Args>
-void log_error(fmt::format_string<Args...> format, Args&&... args) {
-    write_log(LogLevel::error, format_text(format), fmt::make_format_args(args...));
+void log_error(std::format_string<Args...> format, Args&&... args) {
+    write_log(LogLevel::error, format.get(), std::make_format_args(args...));
 }
 
 /// Starts the thread that writes the log. Until then, messages go directly to standard error, without a time or level.

@@ -1,12 +1,12 @@
 #include "common/os/optional_program.hpp"
 
-#include <fmt/format.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <format>
 
 namespace anel {
 namespace {
@@ -32,9 +32,9 @@ Error exec_optional_program(const std::string& name, const std::string& version,
     ::setenv(caller_version_variable, version.c_str(), 1);
     ::execv(program.c_str(), argv);
     const int error = errno;
-    const auto why = error == ENOENT ? "is missing" : fmt::format("cannot be run ({})", std::strerror(error));
+    const auto why = error == ENOENT ? "is missing" : std::format("cannot be run ({})", std::strerror(error));
     return {ErrorCode::bad_configuration,
-            fmt::format("this needs the optional program {}, which {}", program.string(), why), how_to_get_programs};
+            std::format("this needs the optional program {}, which {}", program.string(), why), how_to_get_programs};
 }
 
 Result<void> accept_caller(const char* caller, const std::string& name, const std::string& version) {
@@ -45,7 +45,7 @@ Result<void> accept_caller(const char* caller, const std::string& name, const st
     ::prctl(PR_SET_NAME, caller);
     if (caller_version == version) return {};
     return failure(ErrorCode::bad_configuration,
-                   fmt::format("this needs the optional program {}, which has version {} instead of {}",
+                   std::format("this needs the optional program {}, which has version {} instead of {}",
                                (program_folder() / name).string(), version, caller_version),
                    how_to_get_programs);
 }

@@ -1,6 +1,5 @@
 #include "common/os/peer_owner.hpp"
 
-#include <fmt/format.h>
 #include <linux/inet_diag.h>
 #include <linux/netlink.h>
 #include <linux/sock_diag.h>
@@ -10,6 +9,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <format>
 
 #include "common/base/descriptor.hpp"
 #include "common/base/try.hpp"
@@ -37,7 +37,7 @@ void copy_end(const IpAddress& from, __be32* host, __be16& port) {
 }
 
 auto cannot_ask_kernel(const char* why) {
-    return failure(ErrorCode::io_failed, fmt::format("the kernel cannot tell who connects (sock_diag): {}", why));
+    return failure(ErrorCode::io_failed, std::format("the kernel cannot tell who connects (sock_diag): {}", why));
 }
 
 /// Returns the owner of the open socket at `from` that is connected to `to`.

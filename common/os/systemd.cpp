@@ -1,6 +1,5 @@
 #include "common/os/systemd.hpp"
 
-#include <fmt/format.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -10,10 +9,12 @@
 #include <cstddef>
 #include <cstdlib>
 #include <cstring>
+#include <format>
 #include <numeric>
 #include <string_view>
 
 #include "common/base/descriptor.hpp"
+#include "common/base/print_error.hpp"
 #include "common/text/lines.hpp"
 
 namespace anel {
@@ -43,13 +44,13 @@ void notify_ready() {
     const Descriptor socket{::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
     constexpr std::string_view ready = "READY=1";
     if (::sendto(socket.get(), ready.data(), ready.size(), 0, reinterpret_cast<const sockaddr*>(&address), size) < 0)
-        fmt::print(stderr, "cannot report readiness to NOTIFY_SOCKET={}: {}\n", path, std::strerror(errno));
+        print_error("cannot report readiness to NOTIFY_SOCKET={}: {}\n", path, std::strerror(errno));
 }
 
 bool logs_to_journal() {
     struct stat status{};
     return ::fstat(STDERR_FILENO, &status) == 0 &&
-           variable("JOURNAL_STREAM") == fmt::format("{}:{}", status.st_dev, status.st_ino);
+           variable("JOURNAL_STREAM") == std::format("{}:{}", status.st_dev, status.st_ino);
 }
 
 }  // namespace anel

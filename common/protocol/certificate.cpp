@@ -1,8 +1,7 @@
 #include "common/protocol/certificate.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <optional>
 
 #include "common/base/assert.hpp"
@@ -53,14 +52,14 @@ std::string read_entry(std::string_view section, std::string_view line, Certific
     if (name.empty() || !value) return "expected NAME = \"VALUE\"";
     if (section == "metadata") {
         const bool added = certificate.metadata.emplace(name, *value).second;
-        return added ? "" : fmt::format("{} appears twice", name);
+        return added ? "" : std::format("{} appears twice", name);
     }
     if (section != "curve" || (name != "public-key" && name != "secret-key")) {
         return "a field must be under metadata, or be public-key or secret-key under curve";
     }
     auto& key = name == "public-key" ? certificate.public_key : certificate.secret_key;
-    if (!key.empty()) return fmt::format("{} appears twice", name);
-    if (!is_key(*value)) return fmt::format("{} must be a Z85 key of {} characters", name, key_characters);
+    if (!key.empty()) return std::format("{} appears twice", name);
+    if (!is_key(*value)) return std::format("{} must be a Z85 key of {} characters", name, key_characters);
     key = *value;
     return {};
 }
@@ -82,12 +81,12 @@ Result<Certificate> parse_certificate(std::string_view text) {
             // Reject unknown section names. Otherwise, if the user forgot to indent `rights = "read"`, we would mistake
             // that line for a section name and ignore it.
             if (content != "metadata" && content != "curve")
-                return malformed(fmt::format(
+                return malformed(std::format(
                     "line {}: expected the section name metadata or curve; NAME = \"VALUE\" lines must be indented",
                     number));
             section = content;
         } else if (const auto wrong = read_entry(section, content, certificate); !wrong.empty()) {
-            return malformed(fmt::format("line {}: {}", number, wrong));
+            return malformed(std::format("line {}: {}", number, wrong));
         }
     }
     if (certificate.public_key.empty()) return malformed("it has no public-key");
@@ -100,7 +99,7 @@ Result<Certificate> read_certificate(const std::filesystem::path& file) {
 
 Result<Certificate> parse_key_file(std::string_view text, const std::filesystem::path& file) {
     return parse_certificate(text).transform_error([&](Error error) {
-        error.cause = fmt::format("{} is not a key file: {}", file.string(), error.cause);
+        error.cause = std::format("{} is not a key file: {}", file.string(), error.cause);
         return error;
     });
 }
@@ -111,10 +110,10 @@ std::string text_of(const Certificate& certificate) {
     text += "metadata\n";
     for (const auto& [name, value] : certificate.metadata) {
         ANEL_ASSERT(value.find_first_of("\"\r\n") == std::string::npos);
-        text += fmt::format("    {} = \"{}\"\n", name, value);
+        text += std::format("    {} = \"{}\"\n", name, value);
     }
-    text += fmt::format("curve\n    public-key = \"{}\"\n", certificate.public_key);
-    if (!certificate.secret_key.empty()) text += fmt::format("    secret-key = \"{}\"\n", certificate.secret_key);
+    text += std::format("curve\n    public-key = \"{}\"\n", certificate.public_key);
+    if (!certificate.secret_key.empty()) text += std::format("    secret-key = \"{}\"\n", certificate.secret_key);
     return text;
 }
 
@@ -130,13 +129,13 @@ bool ClientRights::may_use(std::string_view client_id) const {
 }
 
 Result<ClientRights> rights_of(const Certificate& certificate, std::string_view name) {
-    ClientRights rights{{std::string{name}, fmt::format("{}/*", name)}};
+    ClientRights rights{{std::string{name}, std::format("{}/*", name)}};
     const auto& metadata = certificate.metadata;
     if (const auto ids = metadata.find("ids"); ids != metadata.end()) {
         rights.ids = split(ids->second);
         for (const auto& id : rights.ids) {
             if (!id.empty() && id.size() <= limits::client_id_bytes_max && id.find('*') >= id.size() - 1) continue;
-            return malformed(fmt::format(
+            return malformed(std::format(
                 "ids '{}': expected client ids of 1 to {} bytes, separated by commas; a * is allowed only at the end "
                 "of an id",
                 ids->second, limits::client_id_bytes_max));
@@ -147,7 +146,7 @@ Result<ClientRights> rights_of(const Certificate& certificate, std::string_view 
         for (const auto& right : split(wanted->second)) {
             if (right != "push" && right != "read") {
                 return malformed(
-                    fmt::format("rights '{}': must be push, read, or both, separated by a comma", wanted->second));
+                    std::format("rights '{}': must be push, read, or both, separated by a comma", wanted->second));
             }
             (right == "push" ? rights.push : rights.read) = true;
         }
@@ -161,7 +160,7 @@ Result<ClientRights> rights_of(const Certificate& certificate, std::string_view 
         if (family.empty() && slash != std::string::npos) family = id.substr(0, slash + 1);
         if (!family.empty() && id.starts_with(family)) continue;
         return malformed(
-            fmt::format("ids '{}': this wildcard is too broad, so one key could use up all sessions. A * is allowed "
+            std::format("ids '{}': this wildcard is too broad, so one key could use up all sessions. A * is allowed "
                         "only after a /, as in "
                         "'{}/*', and all ids with a * must share the prefix before the first /",
                         id, name));
@@ -171,7 +170,7 @@ Result<ClientRights> rights_of(const Certificate& certificate, std::string_view 
         rights.rate = parse_number(text).value_or(0);
         if (rights.rate < rate_min) {
             return malformed(
-                fmt::format("rate '{}': must be a whole number of bytes per second, at least {}", text, rate_min));
+                std::format("rate '{}': must be a whole number of bytes per second, at least {}", text, rate_min));
         }
     }
     return rights;

@@ -1,9 +1,8 @@
 #include "common/protocol/client_protocol.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 
 #include "common/base/assert.hpp"
 #include "common/base/try.hpp"
@@ -81,7 +80,7 @@ public:
             return bad("unknown request kind; it must be hello, push, keyed_push, keyed_batch, bye, status or nodes",
                        ErrorCode::unsupported);
         }
-        if (fields != 0 || !reader_.done()) return bad(fmt::format("{} has no fields", kind));
+        if (fields != 0 || !reader_.done()) return bad(std::format("{} has no fields", kind));
         return kind == "status" ? ClientRequest{StatusRequest{}} : ClientRequest{NodesRequest{}};
     }
 
@@ -112,7 +111,7 @@ private:
 
     Result<ClientRequest> read_hello(std::uint32_t fields) {
         if (fields < 3 || fields > hello_fields_max) {
-            return bad(fmt::format(
+            return bad(std::format(
                 "hello must have 3 to 6 fields (client id, instance, sent, session epoch, cursor, options), but has {}",
                 fields));
         }
@@ -140,7 +139,7 @@ private:
     Result<void> read_options(HelloRequest& hello) {
         auto options = reader_;
         if (options.rest().size() > hello_options_bytes_max || !reader_.skip(1) || !reader_.done() || !options.map()) {
-            return bad(fmt::format("the options must be a map of at most {} bytes, and must be the last field",
+            return bad(std::format("the options must be a map of at most {} bytes, and must be the last field",
                                    hello_options_bytes_max));
         }
         for (; !options.rest().empty(); options.skip(2)) {
@@ -150,7 +149,7 @@ private:
     }
 
     Result<ClientRequest> read_bye(std::uint32_t fields) {
-        if (fields != 2) return bad(fmt::format("bye must have 2 fields (client id, instance), but has {}", fields));
+        if (fields != 2) return bad(std::format("bye must have 2 fields (client id, instance), but has {}", fields));
         ANEL_TRY(read_sender());
         if (!reader_.done()) return trailing();
         return ByeRequest{std::string{client_id_}, instance_};
@@ -158,7 +157,7 @@ private:
 
     Result<ClientRequest> read_push(std::uint32_t fields) {
         if (fields != 4) {
-            return bad(fmt::format(
+            return bad(std::format(
                 "push must have 4 fields (client id, instance, first client sequence, messages), but has {}", fields));
         }
         ANEL_TRY(read_sender());
@@ -175,7 +174,7 @@ private:
     Result<ClientRequest> read_keyed_push(std::uint32_t fields) {
         if (fields != 7) {
             return bad(
-                fmt::format("keyed_push must have 7 fields (client id, request, scope, key, part, fingerprint, "
+                std::format("keyed_push must have 7 fields (client id, request, scope, key, part, fingerprint, "
                             "messages), but has {}",
                             fields));
         }
@@ -199,19 +198,19 @@ private:
 
     Result<ClientRequest> read_keyed_batch(std::uint32_t fields) {
         if (fields != 2)
-            return bad(fmt::format("keyed_batch must have 2 fields (client id, pushes), but has {}", fields));
+            return bad(std::format("keyed_batch must have 2 fields (client id, pushes), but has {}", fields));
         ANEL_TRY(read_client_id());
         const auto count = reader_.array(1);
         if (!count) return reader_.wrong("the list of pushes", "a non-empty array of keyed_push requests");
         const KeyedBatch batch{client_id_, *count, reader_.rest()};
         if (limits_ == nullptr) return batch;
         if (*count > limits_->keyed_batch_pushes) {
-            return bad(fmt::format("the batch has {} pushes; the limit is {}", *count, limits_->keyed_batch_pushes),
+            return bad(std::format("the batch has {} pushes; the limit is {}", *count, limits_->keyed_batch_pushes),
                        ErrorCode::too_large);
         }
         for (std::uint32_t index = 0; index < *count; ++index) {
             if (const auto checked = check_push_of_batch(take_value(reader_)); !checked)
-                return bad(fmt::format("push {}: {}", index, checked.error().cause), checked.error().code);
+                return bad(std::format("push {}: {}", index, checked.error().cause), checked.error().code);
         }
         if (!reader_.done()) return trailing();
         return batch;
@@ -231,7 +230,7 @@ private:
         const auto count = reader_.array(1);
         if (!count) return reader_.wrong("the list of messages", "a non-empty array of [timestamp, payload]");
         if (*count > limits::batch_messages_max) {
-            return bad(fmt::format("the batch has {} messages; the limit is {}", *count, limits::batch_messages_max),
+            return bad(std::format("the batch has {} messages; the limit is {}", *count, limits::batch_messages_max),
                        ErrorCode::too_large);
         }
         return *count;
@@ -240,9 +239,9 @@ private:
     /// All calls in this function are inlined, because a node validates millions of messages per second.
     [[gnu::flatten]] Result<void> check_messages(std::uint32_t count) {
         for (std::uint32_t index = 0; index < count; ++index) {
-            const auto of_message = [&](std::string_view part) { return fmt::format("{} of message {}", part, index); };
+            const auto of_message = [&](std::string_view part) { return std::format("{} of message {}", part, index); };
             if (!reader_.array(2, 2))
-                return reader_.wrong(fmt::format("message {}", index), "an array [timestamp, payload]");
+                return reader_.wrong(std::format("message {}", index), "an array [timestamp, payload]");
             if (!reader_.timestamp()) return reader_.wrong(of_message("timestamp"), "a 64-bit number");
             const auto payload = reader_.text();
             if (!payload) return reader_.wrong(of_message("payload"), "str or bin");
@@ -253,7 +252,7 @@ private:
     }
     std::unexpected<Error> too_large(std::string_view payload, std::uint32_t index) {
         if (sequence_.value != 0) sequence_.value += index;  // a keyed push has no client sequences
-        return bad(fmt::format("the message has {} bytes; the limit is {}", payload.size(), limits_->message_bytes),
+        return bad(std::format("the message has {} bytes; the limit is {}", payload.size(), limits_->message_bytes),
                    ErrorCode::too_large);
     }
 
@@ -386,7 +385,7 @@ std::expected<ClientRequest, BadRequest> decode_request(BytesView frame, const l
     if (frame.size() > bytes_max) {
         // Even an oversized frame is decoded first, so that the rejection can identify the batch.
         return reader.refusal(ErrorCode::too_large,
-                              fmt::format("the frame has {} bytes; the limit is {}", frame.size(), bytes_max));
+                              std::format("the frame has {} bytes; the limit is {}", frame.size(), bytes_max));
     }
     if (!read) return reader.refusal(read.error().code, std::move(read.error().cause));
     return std::move(*read);
@@ -523,8 +522,8 @@ Bytes encode(const ClientReply& reply) {
             [](const ByeReply& bye_reply) { return message(protocol, "bye", bye_reply.client_id); },
             [](const StatusReply& status) { return message(protocol, "status", status.json); },
             [](const NodesReply& list) { return message(protocol, "nodes", list.ledger, list.nodes); },
-            [&](const TextOk& ok) { return plain(fmt::format("OK {}", ok.sequence.value)); },
-            [&](const TextError& error) { return plain(fmt::format("ERR {} {}", name_of(error.code), error.text)); },
+            [&](const TextOk& ok) { return plain(std::format("OK {}", ok.sequence.value)); },
+            [&](const TextError& error) { return plain(std::format("ERR {} {}", name_of(error.code), error.text)); },
         },
         reply);
 }
@@ -536,7 +535,7 @@ Result<std::optional<ClientReply>> decode_reply(BytesView frame) {
     const auto kind = reader.text();
     if (!elements || !version || !kind) return failure(ErrorCode::malformed, "the node sent a malformed reply");
     if (*version != client_protocol_version) {
-        return failure(ErrorCode::unsupported, fmt::format("the node uses protocol version {}, not 1", *version));
+        return failure(ErrorCode::unsupported, std::format("the node uses protocol version {}, not 1", *version));
     }
     const auto is = [&](std::string_view name, std::uint32_t count) { return *kind == name && *elements >= count + 2; };
     const auto first = [&](std::uint32_t count) { return ReplyReader{reader, *elements - 2 - count}; };
@@ -557,7 +556,7 @@ Result<std::optional<ClientReply>> decode_reply(BytesView frame) {
     constexpr std::array known{"ack",   "welcome", "busy",      "reject",      "bye",
                                "nodes", "status",  "keyed_ack", "keyed_reject"};
     if (std::find(known.begin(), known.end(), *kind) == known.end()) return std::nullopt;
-    return failure(ErrorCode::malformed, fmt::format("the node sent a '{}' reply with too few fields", *kind));
+    return failure(ErrorCode::malformed, std::format("the node sent a '{}' reply with too few fields", *kind));
 }
 
 }  // namespace anel

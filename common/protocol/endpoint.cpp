@@ -1,11 +1,11 @@
 #include "common/protocol/endpoint.hpp"
 
-#include <fmt/format.h>
 #include <netdb.h>
 
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <format>
 
 namespace anel {
 namespace {
@@ -13,7 +13,7 @@ namespace {
 Result<std::string> numeric_address(const std::string& host, int flags) {
     const auto failed = [&](int error) {
         const char* why = error == EAI_SYSTEM ? std::strerror(errno) : gai_strerror(error);
-        return failure(ErrorCode::io_failed, fmt::format("the name '{}' cannot be resolved: {}", host, why));
+        return failure(ErrorCode::io_failed, std::format("the name '{}' cannot be resolved: {}", host, why));
     };
     addrinfo hints{};
     hints.ai_socktype = SOCK_STREAM;
@@ -35,8 +35,8 @@ Result<std::string> numeric_address(const std::string& host, int flags) {
 }  // namespace
 
 std::string to_text(const Endpoint& endpoint) {
-    return is_ipv6(endpoint.host) ? fmt::format("[{}]:{}", endpoint.host, endpoint.port)
-                                  : fmt::format("{}:{}", endpoint.host, endpoint.port);
+    return is_ipv6(endpoint.host) ? std::format("[{}]:{}", endpoint.host, endpoint.port)
+                                  : std::format("{}:{}", endpoint.host, endpoint.port);
 }
 
 std::string tcp_address(const std::string& numeric_host, std::uint16_t port) {

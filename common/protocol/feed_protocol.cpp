@@ -1,6 +1,6 @@
 #include "common/protocol/feed_protocol.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/base/try.hpp"
 #include "common/protocol/feed_search.hpp"
@@ -67,7 +67,7 @@ Result<FeedRequest> read_commit(FieldReader& reader, std::uint32_t fields) {
     if (!read_field(reader, commit.name)) return reader.wrong("the name", "a string");
     const bool is_valid = read_field(reader, commit.done);
     if (!reader.ok()) return reader.wrong("the cursor", cursor_form);
-    if (!is_valid) return bad_frame(fmt::format("invalid cursor: must be empty, or {}", cursor_form));
+    if (!is_valid) return bad_frame(std::format("invalid cursor: must be empty, or {}", cursor_form));
     if (!read_field(reader, commit.may_make)) return reader.wrong("make", "0 or 1");
     if (fields == 4 && !read_field(reader, commit.rewinds)) return reader.wrong("rewind", "0 or 1");
     return commit;
@@ -78,7 +78,7 @@ Result<FeedRequest> read_read(FieldReader& reader, std::string_view kind, std::u
     const auto text = reader.text();
     if (!text) return reader.wrong("the cursor", cursor_form);
     const auto cursor = parse_cursor(*text);
-    if (!cursor) return bad_frame(fmt::format("invalid cursor: must be {}", cursor_form));
+    if (!cursor) return bad_frame(std::format("invalid cursor: must be {}", cursor_form));
     if (kind == "search") return ANEL_TRY(read_search(reader, *cursor, fields));
     FeedRead read{.cursor = *cursor};
     if (!read_field(reader, read.bytes)) return reader.wrong("bytes", whole_number);
@@ -197,7 +197,7 @@ Result<FeedRequest> decode_feed_request(BytesView frame) {
     const auto head = reader.head(feed_protocol_version, "a feed message");
     if (frame.size() > limits::feed_request_bytes_max && !(head && head->kind == "search")) {
         return bad_frame(
-            fmt::format("the request has {} bytes; the limit is {}", frame.size(), limits::feed_request_bytes_max));
+            std::format("the request has {} bytes; the limit is {}", frame.size(), limits::feed_request_bytes_max));
     }
     const auto [kind, fields] = ANEL_TRY(head);
     if (kind == "hello" || kind == "push" || kind == "bye" || kind == "nodes" || kind == "status")
@@ -205,24 +205,24 @@ Result<FeedRequest> decode_feed_request(BytesView frame) {
     if (kind != "find" && kind != "fetch" && kind != "read" && kind != "search" && kind != "commit")
         return bad_frame("unknown request kind; the feed accepts find, fetch, read, search and commit");
     if (kind == "search" && fields != 9 && fields != 11 && fields != 12) {
-        return bad_frame(fmt::format(
+        return bad_frame(std::format(
             "search must have 9, 11 or 12 fields (cursor, last, grep, exclude, client, exclude_client, ignore_case, "
             "whole_words, unicode_words, follow, rows, where), but has {}",
             fields));
     }
     if (kind == "fetch" && fields != 2 && fields != 3) {
-        return bad_frame(fmt::format("fetch must have 2 or 3 fields (cursor, bytes, by_column), but has {}", fields));
+        return bad_frame(std::format("fetch must have 2 or 3 fields (cursor, bytes, by_column), but has {}", fields));
     }
     if (kind == "commit" && fields != 3 && fields != 4) {
         return bad_frame(
-            fmt::format("commit must have 3 or 4 fields (name, cursor, make, rewind), but has {}", fields));
+            std::format("commit must have 3 or 4 fields (name, cursor, make, rewind), but has {}", fields));
     }
     if (kind == "find" && fields != 3 && fields != 5) {
         return bad_frame(
-            fmt::format("find must have 3 or 5 fields (since, until, offset, from, to), but has {}", fields));
+            std::format("find must have 3 or 5 fields (since, until, offset, from, to), but has {}", fields));
     }
     if (kind == "read" && fields != 2 && fields != 3) {
-        return bad_frame(fmt::format("read must have 2 or 3 fields (cursor, bytes, files), but has {}", fields));
+        return bad_frame(std::format("read must have 2 or 3 fields (cursor, bytes, files), but has {}", fields));
     }
     auto request = kind == "find"     ? read_find(reader, fields)
                    : kind == "commit" ? read_commit(reader, fields)

@@ -1,8 +1,7 @@
 #include "common/protocol/feed_search.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "common/base/try.hpp"
 #include "common/protocol/msgpack/msgpack_writer.hpp"
@@ -20,11 +19,11 @@ std::vector<Binary> as_binaries(const std::vector<std::string>& patterns) {
 
 Result<std::vector<std::string>> read_patterns(FieldReader& reader, std::string_view field) {
     const auto count = reader.array(0, limits::filter_patterns_max);
-    if (!count) return reader.wrong(field, fmt::format("an array of up to {} strings", limits::filter_patterns_max));
+    if (!count) return reader.wrong(field, std::format("an array of up to {} strings", limits::filter_patterns_max));
     std::vector<std::string> patterns;
     while (patterns.size() < *count) {
         const auto pattern = reader.text();
-        if (!pattern) return reader.wrong(fmt::format("an element of {}", field), "a string");
+        if (!pattern) return reader.wrong(std::format("an element of {}", field), "a string");
         patterns.emplace_back(*pattern);
     }
     return patterns;
@@ -33,7 +32,7 @@ Result<std::vector<std::string>> read_patterns(FieldReader& reader, std::string_
 Result<FieldConditions> read_conditions(FieldReader& reader) {
     const auto wrong = [&] {
         return reader.wrong("where",
-                            fmt::format("an array of up to {} [field, value] pairs", limits::filter_patterns_max));
+                            std::format("an array of up to {} [field, value] pairs", limits::filter_patterns_max));
     };
     const auto count = reader.array(0, limits::filter_patterns_max);
     if (!count) return wrong();
@@ -71,9 +70,9 @@ Result<void> check_filter_limits(const FilterOptions& filter) {
         for (const auto& value : values) bytes += field.size() + value.size();
     }
     if (patterns > limits::filter_patterns_max)
-        return refuse(fmt::format("{} patterns; the limit is {}", patterns, limits::filter_patterns_max));
+        return refuse(std::format("{} patterns; the limit is {}", patterns, limits::filter_patterns_max));
     if (bytes > limits::filter_bytes_max)
-        return refuse(fmt::format("{} bytes of patterns; the limit is {}", bytes, limits::filter_bytes_max));
+        return refuse(std::format("{} bytes of patterns; the limit is {}", bytes, limits::filter_bytes_max));
     return {};
 }
 

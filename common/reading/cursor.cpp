@@ -1,10 +1,10 @@
 #include "common/reading/cursor.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <array>
 #include <charconv>
 
+#include "common/text/concat.hpp"
 #include "common/text/lines.hpp"
 
 namespace anel {
@@ -12,11 +12,8 @@ namespace {
 
 constexpr std::size_t hash_digits = 16;
 
-/// Avoids fmt::format(), which is noticeably slower when the feed formats a cursor for every message.
 void append_hash(std::string& text, std::uint64_t hash) {
-    if (hash == 0) return;
-    text.append(hash_digits, '0');
-    for (auto digit = text.rbegin(); hash != 0; hash /= 16) *digit++ = "0123456789abcdef"[hash % 16];
+    if (hash != 0) append_hex(text, hash);
 }
 
 }  // namespace
@@ -25,7 +22,7 @@ std::string to_text(const Cursor& cursor) {
     std::string text;
     text.reserve(2 * hash_digits + 22);
     append_hash(text, cursor.ledger.value);
-    text.append(":").append(fmt::format_int{cursor.sequence.value}.c_str()).append(":");
+    append_parts(text, ":", cursor.sequence.value, ":");
     append_hash(text, cursor.hash);
     return text;
 }
@@ -33,9 +30,10 @@ std::string to_text(const Cursor& cursor) {
 RoundCursors::RoundCursors(LedgerId ledger, std::uint64_t hash) : text_{to_text({ledger, {}, hash})} {}
 
 std::string_view RoundCursors::text_of(Sequence sequence) {
-    const fmt::format_int digits{sequence.value};
+    std::array<char, 20> digits;
+    const char* end = std::to_chars(digits.begin(), digits.end(), sequence.value).ptr;
     const auto begin = text_.find(':') + 1;
-    return text_.replace(begin, text_.find(':', begin) - begin, digits.data(), digits.size());
+    return text_.replace(begin, text_.find(':', begin) - begin, std::string_view{digits.data(), end});
 }
 
 std::optional<Cursor> parse_cursor(std::string_view text) {

@@ -1,6 +1,6 @@
 #include "common/reading/named_reader.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/base/try.hpp"
 #include "common/protocol/certificate.hpp"
@@ -41,7 +41,7 @@ ReadResult<void> NamedReader::commit_if_due(const Cursor& done, Instant now) {
         confirmed = commit_cursor(done, {});
     if (confirmed) return {};
     if (is_final(confirmed.error().fault)) return std::unexpected{std::move(confirmed.error())};
-    last_error_ = fmt::format("cannot commit the cursor of the reader {}: {}", name_, confirmed.error().text);
+    last_error_ = std::format("cannot commit the cursor of the reader {}: {}", name_, confirmed.error().text);
     return {};
 }
 
@@ -49,7 +49,7 @@ ReadResult<bool> NamedReader::ask(const CommitCursor& request, std::chrono::mill
     asked_.reset();
     auto answer = source_.commit_cursor(request, wait);
     if (!answer && request.rewinds && answer.error().fault == ReadFault::malformed) {
-        warn_(fmt::format("this node is too old to move the reader {} back, so retention does not wait for it", name_));
+        warn_(std::format("this node is too old to move the reader {} back, so retention does not wait for it", name_));
         truth_ = Truth::name;
         return true;
     }
@@ -60,7 +60,7 @@ ReadResult<bool> NamedReader::ask(const CommitCursor& request, std::chrono::mill
     }
     const Sequence before = std::exchange(committed_, committed->cursor).value_or(Cursor{}).sequence;
     if (request.rewinds && committed_ && committed_->sequence < before) {
-        warn_(fmt::format("moved the reader {} back from sequence {} to {}", name_, before.next().value,
+        warn_(std::format("moved the reader {} back from sequence {} to {}", name_, before.next().value,
                           committed_->sequence.next().value));
     }
     last_error_.clear();

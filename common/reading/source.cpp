@@ -1,9 +1,8 @@
 #include "common/reading/source.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 
 namespace anel {
 namespace {
@@ -25,13 +24,13 @@ std::optional<ReadFault> read_fault_named(std::string_view name) {
 }
 
 std::string sequences_text(Sequence first, Sequence last) {
-    return first == last ? fmt::format("sequence {}", first.value)
-                         : fmt::format("sequences {} to {}", first.value, last.value);
+    return first == last ? std::format("sequence {}", first.value)
+                         : std::format("sequences {} to {}", first.value, last.value);
 }
 
 ReadError not_messages(const RoundText& round) {
     return {ReadFault::damaged,
-            fmt::format("{} cannot be read: the text of round {} is corrupt", sequences_text(round.first, round.last()),
+            std::format("{} cannot be read: the text of round {} is corrupt", sequences_text(round.first, round.last()),
                         round.round.value),
             round.last().next()};
 }

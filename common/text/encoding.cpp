@@ -1,10 +1,10 @@
 #include "common/text/encoding.hpp"
 
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <bit>
 #include <cstring>
+#include <format>
 #include <locale>
 
 namespace anel {
@@ -39,7 +39,7 @@ bool Utf16Decoder::append(std::string& text, std::string_view bytes) {
 std::unexpected<Error> invalid_utf16(std::string_view name) {
     return failure(
         ErrorCode::malformed,
-        fmt::format("{} begins with the byte order mark of UTF-16, but is cut off or not valid UTF-16", name));
+        std::format("{} begins with the byte order mark of UTF-16, but is cut off or not valid UTF-16", name));
 }
 
 Result<std::string> as_utf8(std::string bytes, std::string_view name) {

@@ -1,13 +1,13 @@
 #include "common/text/small_file.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <format>
 
 #include "common/base/descriptor.hpp"
 #include "common/text/encoding.hpp"
@@ -16,7 +16,7 @@ namespace anel {
 namespace {
 
 std::unexpected<Error> unreadable(std::string_view name) {
-    return failure(ErrorCode::io_failed, fmt::format("cannot read {}: {}", name, std::strerror(errno)));
+    return failure(ErrorCode::io_failed, std::format("cannot read {}: {}", name, std::strerror(errno)));
 }
 
 std::string tidied(std::string text) {
@@ -34,7 +34,7 @@ std::string tidied(std::string text) {
 
 Result<std::string> read_small_file(int file, std::string_view name, std::size_t bytes_max) {
     const auto too_large = [&] {
-        return failure(ErrorCode::bad_configuration, fmt::format("{} is larger than {} bytes", name, bytes_max));
+        return failure(ErrorCode::bad_configuration, std::format("{} is larger than {} bytes", name, bytes_max));
     };
     struct stat status{};
     if (::fstat(file, &status) != 0) return unreadable(name);

@@ -1,9 +1,8 @@
 // Timestamp formatting.
 #pragma once
 
-#include <fmt/format.h>
-
 #include <chrono>
+#include <format>
 #include <string>
 
 #include "anel/ids.hpp"
@@ -17,7 +16,7 @@ namespace anel {
     const auto midnight = std::chrono::floor<std::chrono::days>(time);
     const std::chrono::year_month_day date{midnight};
     const std::chrono::hh_mm_ss clock{time - midnight};
-    return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:06}Z", int{date.year()}, unsigned{date.month()},
+    return std::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:06}Z", int{date.year()}, unsigned{date.month()},
                        unsigned{date.day()}, clock.hours().count(), clock.minutes().count(), clock.seconds().count(),
                        clock.subseconds().count());
 }

@@ -1,8 +1,7 @@
 #include "features/backup/backup.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <initializer_list>
 
 #include "common/files/data_folder/errors.hpp"
@@ -94,13 +93,13 @@ Result<OpenedLedger> open_source(const std::filesystem::path& folder) {
     auto source = open_to_read(folder);
     if (const auto now = ANEL_TRY(open_folder_to_read(folder)); ANEL_TRY(has_marker(now, Marker::unfinished))) {
         return unusable(
-            fmt::format("nothing was backed up, because a backup, restore or migration has not finished filling {}",
+            std::format("nothing was backed up, because a backup, restore or migration has not finished filling {}",
                         folder.string()),
             "wait for that command, or run it again");
     }
     // A restore that has finished just now has replaced the ledger that we opened.
     if (source && !source->file.check_name(source->folders))
-        return failure(ErrorCode::try_again, fmt::format("the ledger in {} was replaced", folder.string()),
+        return failure(ErrorCode::try_again, std::format("the ledger in {} was replaced", folder.string()),
                        "try again");
     return source;
 }
@@ -127,9 +126,9 @@ Result<void> check_intact(const BackupReport& report, const std::filesystem::pat
     const auto fault = std::ranges::find_if(report.check.findings, &VerifyFinding::is_fault);
     if (fault == report.check.findings.end() && report.check.last_round == report.last_round) return {};
     return modified_externally(
-        fmt::format("nothing was backed up, because the copy would be damaged: {}",
+        std::format("nothing was backed up, because the copy would be damaged: {}",
                     fault != report.check.findings.end() ? fault->text : "its journal ends too early"),
-        fmt::format("anel verify {} shows the details; if it finds no damage, {} is damaged: {}", folder.string(),
+        std::format("anel verify {} shows the details; if it finds no damage, {} is damaged: {}", folder.string(),
                     target.string(), new_target_hint));
 }
 
@@ -223,7 +222,7 @@ Result<BackupReport> backup(const std::filesystem::path& folder, const std::file
 
 std::unexpected<Error> damaged_copy_error(const std::filesystem::path& folder) {
     return modified_externally("the output differs from the ledger, so the copy does too",
-                               fmt::format("anel verify {} shows the details", folder.string()));
+                               std::format("anel verify {} shows the details", folder.string()));
 }
 
 }  // namespace anel

@@ -1,7 +1,7 @@
 // Finds missing or damaged files in a backup, and heals them from the source, as `anel repair --from` would.
-#include <fmt/format.h>
 
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "common/files/io/bad_blocks.hpp"
@@ -87,7 +87,7 @@ private:
             if (const auto& now = !is_newest && size_of(archive) ? archive : plain; size_of(now)) name = now;
             if (is_whole) bytes = size_of(name).value_or(0);
             else
-                healed_.damage.push_back(fmt::format("{} is {}",
+                healed_.damage.push_back(std::format("{} is {}",
                                                      is_newest ? plain : describe_rotated(manifest_, file.number),
                                                      size_of(name) ? "damaged" : "missing"));
         }

@@ -3,11 +3,11 @@
 // New data is either appended to the backup's files or copied. Old files are hard-linked into the staging folder only
 // after the append, because sshfs, bindfs and mergerfs cache a separate size for each link.
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/io/durable_file.hpp"
@@ -176,7 +176,7 @@ private:
     Result<void> keep_unchanged_keys() {
         Folder folder;
         for (const auto& client : ANEL_TRY(clients_with_keys(backup_))) {
-            const auto path = fmt::format("{}/{}.key", clients_folder, client);
+            const auto path = std::format("{}/{}.key", clients_folder, client);
             const auto current = read_key_file(from_.anel, path).value_or("");
             if (current.empty() || current != read_key_file(backup_.anel, path).value_or("")) continue;
             if (!folder.valid()) folder = ANEL_TRY(make_folder(to_, to_.anel, clients_folder));
@@ -189,7 +189,7 @@ private:
     /// damaged one.
     Result<void> check_side_files() {
         const auto damaged = [&](const std::string& name, Hint hint) {
-            return modified_externally(fmt::format("nothing was backed up, because {} is damaged",
+            return modified_externally(std::format("nothing was backed up, because {} is damaged",
                                                    (from_.path / ledger_folder / name).string()),
                                        std::move(hint));
         };
@@ -198,7 +198,7 @@ private:
         };
         std::vector<std::string> keys{server_secret, server_public};
         for (const auto& client : ANEL_TRY(clients_with_keys(backup_)))
-            keys.push_back(fmt::format("{}/{}.key", clients_folder, client));
+            keys.push_back(std::format("{}/{}.key", clients_folder, client));
         for (const auto& name : keys) {
             const auto old = key_in(backup_, name);
             const auto fresh = key_in(to_, name);

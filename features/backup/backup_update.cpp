@@ -1,8 +1,8 @@
 // `anel backup --update` inspects the target, checks that the source has the same history, and then updates the target.
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <algorithm>
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/io/durable_file.hpp"
@@ -30,7 +30,7 @@ struct Side {
 std::unexpected<Error> other_history(const Side& source, const Side& old) {
     return failure(
         ErrorCode::bad_configuration,
-        fmt::format("{} holds a different history: {} does not contain its round {} (sequence {}), so one of "
+        std::format("{} holds a different history: {} does not contain its round {} (sequence {}), so one of "
                     "them was restored or rolled back",
                     old.where(), source.where(), old.end.round.value, old.end.sequence.value),
         new_target_hint);
@@ -43,7 +43,7 @@ Result<void> check_no_gap(const Side& source, const Side& old) {
     if (oldest.number <= file.number) return {};
     if (oldest.number == file.number + 1 && oldest.base_round <= old.end.round.value) return {};
     return modified_externally(
-        fmt::format("{} ends with sequence {}, and {} has already deleted the messages after that, up to {}",
+        std::format("{} ends with sequence {}, and {} has already deleted the messages after that, up to {}",
                     old.where(), old.end.sequence.value, source.where(), rotated_name(oldest.number - 1)),
         new_target_hint);
 }
@@ -77,7 +77,7 @@ Result<void> check_same_history(const Side& source, const Side& old) {
     if (source.end.round < last || manifest.back().number < file.number) {
         if (!ANEL_TRY(is_lagging_replica(source, old))) return other_history(source, old);
         return failure(ErrorCode::try_again,
-                       fmt::format("nothing was backed up: the replica in {} is behind its backup (sequence {} of {})",
+                       std::format("nothing was backed up: the replica in {} is behind its backup (sequence {} of {})",
                                    source.where(), source.end.sequence.value, old.end.sequence.value),
                        "start its node, and try again when the node has caught up");
     }
@@ -88,9 +88,9 @@ Result<void> check_same_history(const Side& source, const Side& old) {
     const auto theirs = ANEL_TRY(entry_of_source(source.snapshot, last));
     if (!theirs) {
         return modified_externally(
-            fmt::format("{} no longer has a record of round {}, so the history of {} cannot be checked against it",
+            std::format("{} no longer has a record of round {}, so the history of {} cannot be checked against it",
                         source.where(), last.value, old.where()),
-            fmt::format("run anel verify {}; if it finds no damage, back up into a new folder", source.where()));
+            std::format("run anel verify {}; if it finds no damage, back up into a new folder", source.where()));
     }
     const auto ours = ANEL_TRY(old.snapshot.first_intact(theirs->round, theirs->round));
     return ours && ours->hash == theirs->hash ? Result<void>{} : other_history(source, old);
@@ -101,10 +101,10 @@ Result<void> check_continues(const Side& source, const Side& old) {
     const auto& copy = old.snapshot.view().file;
     if (same_file(original.present(), copy.present()) &&
         ANEL_TRY(original.handle().status()).device == ANEL_TRY(copy.handle().status()).device)
-        return failure(ErrorCode::bad_configuration, fmt::format("cannot back up {} into itself", old.where()));
+        return failure(ErrorCode::bad_configuration, std::format("cannot back up {} into itself", old.where()));
     if (const auto id = copy.identity().id; id != original.identity().id) {
         return failure(ErrorCode::bad_configuration,
-                       fmt::format("{} holds a different ledger from {}, which {}", old.where(), source.where(),
+                       std::format("{} holds a different ledger from {}, which {}", old.where(), source.where(),
                                    original.identity().left(id) ? "was restored or adopted since"
                                                                 : "was reset, or belongs to another ring"),
                        new_target_hint);
@@ -143,7 +143,7 @@ Result<bool> has_healed_rounds(const LedgerSnapshot& source, const LedgerSnapsho
 /// Replaces the hint to adopt a damaged ledger, which is meant for a data folder, and explains a read error.
 Error as_of_backup(Error error, const fs::path& folder) {
     if (error.code == ErrorCode::ledger_damaged || !error.hint.for_replica.empty() || error.error_number == EIO)
-        error.hint = fmt::format("nothing was backed up; if anel verify {} finds no damage, {}", folder.string(),
+        error.hint = std::format("nothing was backed up; if anel verify {} finds no damage, {}", folder.string(),
                                  new_target_hint);
     return error;
 }
@@ -170,7 +170,7 @@ Result<BackupReport> update(const fs::path& folder, const Folders& target, const
     if (!is_as_private(source.folders(), target)) narrow_permissions(source.folders(), target);
     // The update appends to output.txt, and must not destroy text that another program added there.
     const auto wrong_end = modified_externally(
-        fmt::format("{} has extra or missing text after its last round", (target.path / output_name).string()),
+        std::format("{} has extra or missing text after its last round", (target.path / output_name).string()),
         new_target_hint);
     if (ANEL_TRY(old.output().size()) > end) return wrong_end;
     const auto healed = ANEL_TRY(heal_backup(source, old, verifies, progress));
@@ -203,7 +203,7 @@ Result<BackupReport> update_backup(const fs::path& folder, const fs::path& targe
     auto folders = ANEL_TRY(open_target(source, target));
     ANEL_TRY(check_folder_version(folders));
     if (ANEL_TRY(folders.data.lock(LockKind::exclusive)) == Lock::busy) {  // see folder_lock.hpp
-        auto busy = unusable(fmt::format("{} is in use by another backup, a node or a repair", target.string()),
+        auto busy = unusable(std::format("{} is in use by another backup, a node or a repair", target.string()),
                              "try again when that has finished, or specify another folder");
         busy.error().error_number = EWOULDBLOCK;
         return busy;

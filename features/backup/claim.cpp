@@ -1,10 +1,10 @@
 #include "features/backup/claim.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <format>
 #include <functional>
 
 #include "common/files/data_folder/folder_lock.hpp"
@@ -55,7 +55,7 @@ Result<File> claim_target(const Folders& target, std::string_view owner) {
     if (is_unfinished) std::erase_if(names, std::not_fn(is_part_of_copy));
     if (!names.empty() && !(is_unfinished && std::ranges::any_of(names, is_ledger_name))) {
         return unusable(
-            fmt::format("{} is not empty (it has {}), and this command never overwrites files", path, names.front()),
+            std::format("{} is not empty (it has {}), and this command never overwrites files", path, names.front()),
             "move it aside, or specify a new folder");
     }
     ANEL_TRY(put_marker(target, Marker::unfinished, owner));

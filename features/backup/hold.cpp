@@ -1,7 +1,6 @@
 #include "features/backup/hold.hpp"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <utility>
 
 #include "common/text/escape.hpp"
@@ -50,7 +49,7 @@ void BackupHold::keep_everything() {
 void BackupHold::move_to(Round round, Sequence sequence) {
     const auto series = series_of(target_);
     if (!series) return;  // the update repairs a damaged list of contents, and we are called again
-    const auto name = fmt::format("{}-{:08x}", stem_, *series >> 32U);
+    const auto name = std::format("{}-{:08x}", stem_, *series >> 32U);
     error_.reset();
     change([&](const Folders& folders) -> Result<void> {
         if (!ANEL_TRY(raise_reader(folders, name, sequence, round))) {

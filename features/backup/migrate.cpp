@@ -1,6 +1,6 @@
 #include "features/backup/migrate.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/files/data_folder/folder_lock.hpp"
 #include "common/files/data_folder/remove_tree.hpp"
@@ -30,7 +30,7 @@ Result<std::string> names_of_copies(const std::vector<std::filesystem::path>& ta
     std::string names;
     for (const auto& target : targets) {
         const auto copy = ANEL_TRY(open_to_read(target));
-        names += fmt::format("{} {}\n", copy.file.present().inode, copy.file.present().created_ns);
+        names += std::format("{} {}\n", copy.file.present().inode, copy.file.present().created_ns);
     }
     return names;
 }

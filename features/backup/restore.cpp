@@ -1,11 +1,11 @@
 #include "features/backup/restore.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <format>
 
 #include "common/files/data_folder/folder_lock.hpp"
 #include "common/files/data_folder/remove_tree.hpp"
@@ -61,7 +61,7 @@ private:
         if (backup_.data.lock(LockKind::shared) == Lock::busy)
             return unusable(options_.backup.string() + " is being updated", "try again when that has finished");
         for (const auto* ledger : {ledger_folder, unfinished_ledger}) {
-            if (backup_.data.find(fmt::format("{}/{}", ledger, name_of(Marker::backup)))) return {};
+            if (backup_.data.find(std::format("{}/{}", ledger, name_of(Marker::backup)))) return {};
         }
         return unusable(options_.backup.string() + " is not a finished backup (.anel/backup is missing)",
                         "if it is a plain copy of a data folder, use anel repair --adopt instead");
@@ -104,7 +104,7 @@ private:
         const auto source = ANEL_TRY(from.open_file(name, O_RDONLY | O_NONBLOCK | O_NOFOLLOW));
         const auto status = ANEL_TRY(source.status());
         if (may_be_planted(source, from))
-            return unusable(fmt::format("{} in the backup has a different owner from its folder", name),
+            return unusable(std::format("{} in the backup has a different owner from its folder", name),
                             "chown the whole backup to one user");
         const mode_t permissions = status.mode & (status.is_folder() ? ACCESSPERMS : DEFFILEMODE) & ~mode_t{S_IWOTH};
         if (status.is_folder()) return copy_folder(Folder{source}, to, name, permissions);
@@ -198,11 +198,11 @@ private:
         const auto contents = open_inner_folders(backup_).and_then([&](bool) { return read_contents(backup_); });
         const auto listed = contents.value_or(std::nullopt).value_or(BackupContents{});
         return {error.code,
-                fmt::format("{} cannot be restored: {}",
+                std::format("{} cannot be restored: {}",
                             listed.is_listed() ? sequences_text(listed.first, listed.end.sequence) : "the backup",
                             error.cause),
                 options_.accept_loss || options_.as_replica
-                    ? fmt::format("replace the bad files in {}, and try again", options_.backup.string())
+                    ? std::format("replace the bad files in {}, and try again", options_.backup.string())
                     : accept_loss_hint};
     }
 

@@ -1,8 +1,7 @@
 #include "features/backup/restore_limit.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <iterator>
 
 #include "features/reading/reader_names.hpp"
@@ -26,7 +25,7 @@ std::uint64_t space_of_all(const Folder& folder) {
 }
 
 std::string limit_option(std::uint64_t bytes) {
-    return fmt::format("--retention-bytes {}K", (std::max(bytes, limit_bytes_min) + kibibyte - 1) / kibibyte);
+    return std::format("--retention-bytes {}K", (std::max(bytes, limit_bytes_min) + kibibyte - 1) / kibibyte);
 }
 
 }  // namespace
@@ -71,9 +70,9 @@ Result<void> check_all_read(const Folders& backup, const TextSizes& sizes, std::
     const auto needed = manifest.with_sequence(slowest->committed_to.next()).number;
     if (needed > left_out) return {};
     return failure(ErrorCode::bad_configuration,
-                   fmt::format("the reader {} has not read {} yet, and this size limit would skip that file",
+                   std::format("the reader {} has not read {} yet, and this size limit would skip that file",
                                slowest->name, rotated_name(std::max(needed, sizes.rotated.begin()->first))),
-                   fmt::format("specify {}, or add --accept-loss", limit_option(sizes.after(needed - 1))));
+                   std::format("specify {}, or add --accept-loss", limit_option(sizes.after(needed - 1))));
 }
 
 Error does_not_fit(const Folders& backup, const TextSizes& sizes, const Folders& folder, const Error& error) {
@@ -82,7 +81,7 @@ Error does_not_fit(const Folders& backup, const TextSizes& sizes, const Folders&
     const auto usable_bytes = available - std::min(available, ledger_bytes);
     // Take half, because the index exists twice during the restore, and the ring needs space for new messages.
     const bool helps = usable_bytes > sizes.newest && sizes.last_left_out(usable_bytes / 2) != 0;
-    return {error.code, fmt::format("the backup does not fit in {}: {}", folder.path.string(), error.cause),
+    return {error.code, std::format("the backup does not fit in {}: {}", folder.path.string(), error.cause),
             helps ? "leave out the oldest files with " + limit_option(usable_bytes / 2)
                   : "free some space, or use a larger disk"};
 }

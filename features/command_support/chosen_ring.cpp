@@ -1,10 +1,10 @@
 #include "features/command_support/chosen_ring.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <atomic>
+#include <format>
 
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
@@ -72,7 +72,7 @@ Result<std::vector<std::string>> nodes_of_folder(const FolderDirectory& folder) 
         if (node.contains("PORT")) nodes.push_back("127.0.0.1:" + node["PORT"]);
     }
     if (!nodes.empty()) return nodes;
-    return unusable(fmt::format("cannot find the nodes of {}: {}", folder.name(), registered.error().cause),
+    return unusable(std::format("cannot find the nodes of {}: {}", folder.name(), registered.error().cause),
                     "run this command as a user who may read that folder, or specify --nodes (with --key, unless you "
                     "may read output.txt)");
 }

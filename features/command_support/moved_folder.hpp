@@ -1,11 +1,11 @@
 // A folder closed by `anel migrate` gets no new messages, so commands that read it print a notice.
 #pragma once
 
-#include <fmt/format.h>
-
 #include <filesystem>
+#include <format>
 #include <string>
 
+#include "common/base/print_error.hpp"
 #include "ring/ledger/markers.hpp"
 
 namespace anel::command {
@@ -15,13 +15,13 @@ namespace anel::command {
 }
 
 [[nodiscard]] inline std::string moved_text(const std::filesystem::path& folder) {
-    return fmt::format(
+    return std::format(
         "the ledger in {} was moved by anel migrate and ends here; later messages are in the migrated folders",
         folder.string());
 }
 
 inline void warn_if_moved(const char* command, const std::filesystem::path& folder) {
-    if (was_moved(folder)) fmt::print(stderr, "anel {}: {}\n", command, moved_text(folder));
+    if (was_moved(folder)) print_error("anel {}: {}\n", command, moved_text(folder));
 }
 
 }  // namespace anel::command

@@ -1,12 +1,12 @@
 // A progress indicator for terminals, which is erased when the work is done.
 #pragma once
 
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 
+#include "common/base/print_error.hpp"
 #include "common/base/progress.hpp"
 
 namespace anel::command {
@@ -23,8 +23,8 @@ public:
         if (!is_terminal_ || Clock::now() < next_) return;
         next_ = Clock::now() + std::chrono::milliseconds{200};
         is_shown_ = true;
-        fmt::print(stderr, "\r\x1b[Kanel {}: {}, {} %", command_, step,
-                   std::min(done, total) * 100 / std::max<std::uint64_t>(total, 1));
+        print_error("\r\x1b[Kanel {}: {}, {} %", command_, step,
+                    std::min(done, total) * 100 / std::max<std::uint64_t>(total, 1));
     }
     /// Call this before anything else is printed.
     void clear() {

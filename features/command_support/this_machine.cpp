@@ -1,10 +1,10 @@
 #include "features/command_support/this_machine.hpp"
 
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <format>
 #include <sstream>
 
 #include "common/base/try.hpp"
@@ -76,11 +76,11 @@ Result<std::string> check_is_of_ring(std::string folder) {
     const bool had_ring = std::ranges::any_of(names, [](const auto& name) { return name.starts_with(ledger_folder); });
     if (had_ring || (names.empty() && folder != ".")) return folder;
     return failure(ErrorCode::bad_configuration,
-                   fmt::format("{} has no ledger, so nothing was changed", folder == "." ? "this folder" : folder),
+                   std::format("{} has no ledger, so nothing was changed", folder == "." ? "this folder" : folder),
                    "specify the ring's data folder after the command");
 }
 
-std::string package_file_of(std::string_view id) { return fmt::format("/etc/anel/aneld-{}.env", id); }
+std::string package_file_of(std::string_view id) { return std::format("/etc/anel/aneld-{}.env", id); }
 
 std::vector<Variables> package_nodes() {
     std::vector<Variables> nodes;
@@ -106,7 +106,7 @@ std::vector<Variables> package_nodes_of(const fs::path& folder) {
 std::string as_seen_from_here(const std::string& address) {
     const auto endpoint = parse_endpoint(address);
     if (!endpoint || is_numeric_host(endpoint->host) || resolve_host(endpoint->host)) return address;
-    return fmt::format("127.0.0.1:{}", endpoint->port);
+    return std::format("127.0.0.1:{}", endpoint->port);
 }
 
 bool is_name_of_ring(std::string_view name) {
@@ -116,7 +116,7 @@ bool is_name_of_ring(std::string_view name) {
 }
 
 void add_folder_argument(Command& command, std::string& folder) {
-    command.add("folder", &folder, fmt::format("The data folder ({})", default_folder_help), "FOLDER");
+    command.add("folder", &folder, std::format("The data folder ({})", default_folder_help), "FOLDER");
 }
 
 }  // namespace anel::command

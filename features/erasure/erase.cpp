@@ -1,8 +1,7 @@
 #include "features/erasure/erase.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "common/files/io/env.hpp"
 #include "features/backup/backup.hpp"
@@ -26,7 +25,7 @@ ReadResult<void> clear_journal(const Folders& folders, const Erasure& erasure, c
         if (in_use.empty()) return {};
         if (env().now() - begun >= options.timeout) {
             return read_failure(ReadFault::unreadable,
-                                fmt::format("{} may have the text, and is still in use. Check anel status, resume or "
+                                std::format("{} may have the text, and is still in use. Check anel status, resume or "
                                             "stop any frozen node, and run this command again",
                                             in_use));
         }
@@ -87,7 +86,7 @@ ReadResult<void> erase_in_backup(const std::filesystem::path& folder, const std:
                                  const SequenceSet& sequences, const EraseOptions& options) {
     auto folders = ANEL_TRY(lock_backup(backup, LockKind::exclusive, options.timeout));
     ANEL_TRY(settle_update(backup));
-    const bool is_incremental = ANEL_TRY(folders.data.has(fmt::format("{}/{}", ledger_folder, verified_marker)));
+    const bool is_incremental = ANEL_TRY(folders.data.has(std::format("{}/{}", ledger_folder, verified_marker)));
     const bool needs_update = !ANEL_TRY(listed_at_end(backup, sequences)).empty();
     if (needs_update || is_incremental) {
         folders = {};

@@ -1,8 +1,7 @@
 #include "features/erasure/other_copies.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "common/files/users/privilege.hpp"
@@ -61,7 +60,7 @@ Result<std::vector<std::string>> find_copies_aside(const FolderReader& reader, c
     };
     for (const auto& copy : ANEL_TRY(list_discarded_text(reader.folders()))) {
         if (files.contains(parse_number(copy.substr(0, copy.find('-'))).value_or(0)))
-            name(fmt::format("{}/{}", discarded_folder, copy));
+            name(std::format("{}/{}", discarded_folder, copy));
     }
     for (const auto& entry : ANEL_TRY(data.names())) {
         const bool is_ledger = entry.starts_with(".anel.") && entry != discarded_folder &&
@@ -84,7 +83,7 @@ Result<std::vector<std::string>> find_backups_with(const Folders& folders, const
         if (!hold.is_hold() || !append_unescaped(path, hold.backup)) continue;
         if (!paths.insert(path).second) {
             lines.push_back(
-                fmt::format("several backups take turns at {}, and those that are away may still have the "
+                std::format("several backups take turns at {}, and those that are away may still have the "
                             "text; repeat this command with --also for each",
                             path));
             continue;
@@ -92,11 +91,11 @@ Result<std::vector<std::string>> find_backups_with(const Folders& folders, const
         const auto found = text_in_backup(path, erased, selection, timeout);
         if (!found) {
             lines.push_back(
-                fmt::format("the backup in {} may still have the text: {}. If it no longer exists, run: "
+                std::format("the backup in {} may still have the text: {}. If it no longer exists, run: "
                             "anel reader remove {} {}",
                             path, found.error().text, hold.name, folders.path.string()));
         } else if (!found->empty()) {
-            lines.push_back(fmt::format("the backup in {0} still has {1}; erase that with --sequence {2} --also {0}",
+            lines.push_back(std::format("the backup in {0} still has {1}; erase that with --sequence {2} --also {0}",
                                         path, found->text(), found->ranges().size() <= 100 ? found->list() : "LIST"));
         }
     }

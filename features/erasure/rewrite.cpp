@@ -1,6 +1,6 @@
 #include "features/erasure/rewrite.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/io/retry.hpp"
@@ -103,7 +103,7 @@ ReadResult<std::size_t> erase_in_files(const std::filesystem::path& folder, cons
     for (const auto& text : files) {
         if (text.file == manifest.back())
             return read_failure(ReadFault::unreadable,
-                                fmt::format("{} has not been rotated", (folder / output_name).string()));
+                                std::format("{} has not been rotated", (folder / output_name).string()));
         ANEL_TRY(eraser.erase(text, manifest.after(text.file.number).base - text.file.base));
     }
     return files.size();

@@ -1,8 +1,7 @@
 #include "features/feed/output_feed.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <thread>
 
 #include "common/base/thread_name.hpp"
@@ -192,7 +191,7 @@ private:
             why_stale = "its folder is behind the ring";
         if (why_stale.empty()) return {};
         return read_failure(ReadFault::unreachable,
-                            fmt::format("this node cannot determine whether there are more messages, because {}: read "
+                            std::format("this node cannot determine whether there are more messages, because {}: read "
                                         "from another node",
                                         why_stale));
     }
@@ -255,7 +254,7 @@ private:
         if (!searching_) return;
         const auto& sender = searching_->sender;
         if (auto allowed = check_access(sender); !allowed) return found_.put(forward_error(allowed));
-        searches_.submit(fmt::format("{} {} at the feed", sender.is_key ? "key" : "address", sender.name),
+        searches_.submit(std::format("{} {} at the feed", sender.is_key ? "key" : "address", sender.name),
                          [this, search = std::get<FeedSearch>(searching_->request)](FolderSearch& folder) {
                              found_.put(search_step(folder, search));
                          });

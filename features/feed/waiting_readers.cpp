@@ -1,8 +1,7 @@
 #include "features/feed/waiting_readers.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <iterator>
 
 namespace anel {
@@ -29,7 +28,7 @@ std::optional<RefusedReader> WaitingReaders::add_request(const Connection& from,
     RefusedReader refusal{
         std::move(newest->from),
         {ReadFault::too_many_readers,
-         fmt::format("{} readers are already waiting here, which is the maximum: read from another node",
+         std::format("{} readers are already waiting here, which is the maximum: read from another node",
                      readers_max_)}};
     waiting_.erase(std::next(newest).base());
     return refusal;

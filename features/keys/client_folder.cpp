@@ -1,10 +1,10 @@
 #include "features/keys/client_folder.hpp"
 
-#include <fmt/format.h>
 #include <sys/inotify.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <format>
 
 #include "common/base/try.hpp"
 #include "common/os/log.hpp"
@@ -23,7 +23,7 @@ Result<KeyPair> matching_pair(const Certificate& stored, const std::filesystem::
         return KeyPair{stored.public_key, stored.secret_key};
     }
     return failure(ErrorCode::malformed,
-                   fmt::format("{} is damaged: its secret-key does not match its public-key", file.string()));
+                   std::format("{} is damaged: its secret-key does not match its public-key", file.string()));
 }
 
 /// The key pair that identifies all nodes to clients with keys. The first process that needs it creates it.
@@ -40,7 +40,7 @@ Result<std::string> status_key(const Folders& folders) {
 Result<void> check_public_key(const Folders& folders, const KeyPair& own) {
     const auto path = folders.path / ledger_folder / server_public;
     if (ANEL_TRY(read_stored_certificate(path)).public_key == own.public_key) return {};
-    return failure(ErrorCode::malformed, fmt::format("{} is not the ring's public key", path.string()));
+    return failure(ErrorCode::malformed, std::format("{} is not the ring's public key", path.string()));
 }
 
 }  // namespace
@@ -85,7 +85,7 @@ ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
     keys.needed = !key_files || !key_files->empty() || keys_are_needed(*folders).value_or(true);
     if (!key_files) {
         keys.certain = keys.complete = false;
-        problems.push_back(fmt::format("all clients are rejected because the client keys cannot be listed: {}",
+        problems.push_back(std::format("all clients are rejected because the client keys cannot be listed: {}",
                                        key_files.error().message()));
         return keys;
     }
@@ -96,7 +96,7 @@ ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
         if (error.code == ErrorCode::io_failed) keys.certain = keys.complete = false;
         const bool is_damage = error.code == ErrorCode::malformed || error.error_number == ENOENT;
         if (is_damage && !name.empty() && error.hint.text.empty()) error.hint = damaged_key_hint(*folders, name);
-        problems.push_back(fmt::format("{}: {}", what, error.message()));
+        problems.push_back(std::format("{}: {}", what, error.message()));
     };
     const bool is_mounted = server_secret_path(*folders) == secret_ring_key;
     if (auto own = own_pair(*folders)) {
@@ -116,9 +116,9 @@ ClientKeys ClientFolder::scan(std::vector<std::string>& problems) {
         if (!made) missed("other nodes may serve clients without a key", made.error());
     }
     for (const auto& file : *key_files) {
-        const auto name = file.is_secret ? "" : fmt::format("{}/{}.key", clients_folder, file.name);
+        const auto name = file.is_secret ? "" : std::format("{}/{}.key", clients_folder, file.name);
         if (file.rights) keys.clients[file.key] = {file.name, *file.rights};
-        else missed(fmt::format("client {} is not authorized", file.name), file.rights.error(), name);
+        else missed(std::format("client {} is not authorized", file.name), file.rights.error(), name);
     }
     return keys;
 }

@@ -1,11 +1,11 @@
 #include "features/keys/key_files.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <format>
 #include <span>
 
 #include "common/base/random_number.hpp"
@@ -37,11 +37,11 @@ Result<void> copy_key(const Folder& from, const Folder& folder, const std::strin
     return {};
 }
 
-std::string new_token() { return fmt::format("{:016x}{:016x}", random_number(), random_number()); }
+std::string new_token() { return std::format("{:016x}{:016x}", random_number(), random_number()); }
 
 Result<Folder> open_clients(const Folders& folders) { return folders.anel.open_folder(clients_folder); }
 
-std::string file_of(const std::string& name) { return fmt::format("{}{}", name, ending); }
+std::string file_of(const std::string& name) { return std::format("{}{}", name, ending); }
 
 /// Rejects unknown metadata fields, because a misspelled `rights` would leave the key unrestricted.
 Result<void> check_metadata(const Certificate& certificate) {
@@ -50,7 +50,7 @@ Result<void> check_metadata(const Certificate& certificate) {
                                "email", "organization", "created-by", "date-created"};
     for (const auto& [name, value] : certificate.metadata) {
         if (std::ranges::find(known, name) != known.end()) continue;
-        return failure(ErrorCode::malformed, fmt::format("'{}' is not a known metadata field; use ids, rights or rate, "
+        return failure(ErrorCode::malformed, std::format("'{}' is not a known metadata field; use ids, rights or rate, "
                                                          "or begin the line with # to make it a comment",
                                                          name));
     }
@@ -63,9 +63,9 @@ Result<Certificate> read_client(const std::filesystem::path& file, bool is_secre
     const auto status = find_file(file, is_secret ? 0 : AT_SYMLINK_NOFOLLOW);
     // Compose mounts each secret separately, so the container still sees a file that was deleted on the host.
     if (status && status->link_count == 0)
-        return failure(ErrorCode::malformed, fmt::format("{} was deleted or replaced on the host", file.string()));
+        return failure(ErrorCode::malformed, std::format("{} was deleted or replaced on the host", file.string()));
     if (status && !status->is_regular()) {
-        return failure(ErrorCode::malformed, fmt::format("{} is not a regular file", file.string()));
+        return failure(ErrorCode::malformed, std::format("{} is not a regular file", file.string()));
     }
     return read_stored_certificate(file);
 }
@@ -83,7 +83,7 @@ Result<std::vector<ClientFile>> with_secret_clients(const std::filesystem::path&
         });
         if (!file.rights || first_with.emplace(file.key, file.path.string()).second) return;
         file.rights = failure(ErrorCode::malformed,
-                              fmt::format("{} has the same key as {}", file.path.string(), first_with[file.key]),
+                              std::format("{} has the same key as {}", file.path.string(), first_with[file.key]),
                               "remove one of them");
     };
     for (const auto& name : own) add(name, own_folder, false);
@@ -130,16 +130,16 @@ Result<Folders> open_key_folders(const std::filesystem::path& data) {
     auto folders = ANEL_TRY(open_folder_to_read(data));
     ANEL_TRY(check_folder_version(folders));
     if (ANEL_TRY(open_inner_folders(folders))) return folders;
-    return unusable(fmt::format("there is no ledger in {}", data.string()));
+    return unusable(std::format("there is no ledger in {}", data.string()));
 }
 
 std::string damaged_key_hint(const Folders& folders, const std::string& name) {
     const auto path = folders.path / ledger_folder / name;
     if (name == server_secret)
-        return fmt::format("run cp -p BACKUP/.anel/{} {}, where BACKUP is the newest backup that has it", name,
+        return std::format("run cp -p BACKUP/.anel/{} {}, where BACKUP is the newest backup that has it", name,
                            path.string());
-    if (!name.starts_with(clients_folder)) return fmt::format("run rm {}, and restart the nodes", path.string());
-    return fmt::format("correct the file, or run rm {} && anel key new {} {}, and give the client its new key",
+    if (!name.starts_with(clients_folder)) return std::format("run rm {}, and restart the nodes", path.string());
+    return std::format("correct the file, or run rm {} && anel key new {} {}, and give the client its new key",
                        path.string(), path.stem().string(), folders.path.string());
 }
 
@@ -157,7 +157,7 @@ Result<Certificate> server_certificate(const Folders& folders) {
         ANEL_TRY(write_missing_pair(folders.anel, server_secret));
     auto pair = ANEL_TRY(read_stored_certificate(path));
     if (pair.secret_key.empty()) {
-        return failure(ErrorCode::malformed, fmt::format("{} has no secret-key", path.string()));
+        return failure(ErrorCode::malformed, std::format("{} has no secret-key", path.string()));
     }
     ANEL_TRY(write_missing_key(folders.anel, server_public, text_of({.public_key = pair.public_key})));
     return pair;
@@ -189,7 +189,7 @@ Result<std::string> http_token(const std::filesystem::path& data, const HttpToke
         if (token.size() >= token_letters && std::ranges::all_of(token, fits)) return token;
         return failure(
             ErrorCode::bad_configuration,
-            fmt::format("{} must have at least {} characters (letters, digits, - and _)", file.secret, token_letters),
+            std::format("{} must have at least {} characters (letters, digits, - and _)", file.secret, token_letters),
             "openssl rand -hex 16 generates a suitable token");
     }
     const auto folders = ANEL_TRY(open_key_folders(data));
@@ -198,7 +198,7 @@ Result<std::string> http_token(const std::filesystem::path& data, const HttpToke
     text.resize(std::min(text.find('\n'), text.size()));
     if (text.size() >= token_letters) return text;
     return failure(ErrorCode::malformed,
-                   fmt::format("{} is too short", (folders.path / ledger_folder / file.name).string()),
+                   std::format("{} is too short", (folders.path / ledger_folder / file.name).string()),
                    damaged_key_hint(folders, file.name));
 }
 
@@ -235,7 +235,7 @@ Result<bool> add_key(const Folders& folders, const std::string& name, const Cert
     if (ANEL_TRY(anel.has(clients_folder))) return write_into(clients_folder);
     // Authentication is enabled as soon as the clients folder exists. Write the first key into a temporary folder and
     // rename that folder, so that a crash cannot leave an empty folder that locks out all clients.
-    const auto hidden = fmt::format(".{}.{:016x}", clients_folder, env().random());
+    const auto hidden = std::format(".{}.{:016x}", clients_folder, env().random());
     const auto written = write_into(hidden);
     if (written && anel.rename(hidden, clients_folder)) {
         ANEL_TRY(anel.sync());

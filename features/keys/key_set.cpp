@@ -1,13 +1,12 @@
 #include "features/keys/key_set.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
+#include <format>
 #include <utility>
 
 #include "common/base/format_version.hpp"
 #include "common/base/try.hpp"
+#include "common/text/concat.hpp"
 #include "common/text/lines.hpp"
 
 namespace anel {
@@ -46,7 +45,7 @@ bool read_keys_line(std::string_view line, SharedKeys& keys) {
 KeyEntry entry_of(std::string name, std::string server, const ClientRights& rights) {
     const auto* only = !rights.read ? "push" : !rights.push ? "read" : "";
     return {std::move(name), std::move(server), only, rights.rate == 0 ? "" : std::to_string(rights.rate),
-            fmt::format("{}", fmt::join(rights.ids, ", "))};
+            join(rights.ids, ", ")};
 }
 
 Certificate certificate_of(const std::string& public_key, const KeyEntry& entry) {
@@ -76,16 +75,16 @@ void KeySet::merge(const KeySet& other) {
 }
 
 std::string to_text(const SharedKeys& keys) {
-    auto text = fmt::format("{}version\t{}\n", keys_format.first_line(), keys.version);
+    auto text = std::format("{}version\t{}\n", keys_format.first_line(), keys.version);
     for (const auto& [key, one] : keys.set.entries) {
-        text += fmt::format("key\t{}\t{}\t{}\t{}\t{}\t{}\n", key, one.name, one.server, one.rights, one.rate, one.ids);
+        text += std::format("key\t{}\t{}\t{}\t{}\t{}\t{}\n", key, one.name, one.server, one.rights, one.rate, one.ids);
     }
-    for (const auto& key : keys.set.removed) text += fmt::format("removed\t{}\n", key);
+    for (const auto& key : keys.set.removed) text += std::format("removed\t{}\n", key);
     for (const auto& [index, holder] : keys.nodes) {
         auto warning = holder.warning;
         std::ranges::replace(warning, '\n', ' ');
         text +=
-            fmt::format("node\t{}\t{}\t{}\t{}\t{}\n", index, holder.node, holder.version, holder.status_key, warning);
+            std::format("node\t{}\t{}\t{}\t{}\t{}\n", index, holder.node, holder.version, holder.status_key, warning);
     }
     return text.append(last_line).append("\n");
 }
@@ -99,11 +98,11 @@ Result<SharedKeys> parse_shared_keys(std::string_view text) {
         if (line == last_line && text.empty()) return keys;
         is_right = read_keys_line(line, keys);
     }
-    return failure(ErrorCode::malformed, fmt::format("line {} is not valid for this version of Anel", number));
+    return failure(ErrorCode::malformed, std::format("line {} is not valid for this version of Anel", number));
 }
 
 std::string warning_of(const KeyHolder& holder) {
-    return fmt::format("node {} rejects all clients: {}", holder.node, holder.warning);
+    return std::format("node {} rejects all clients: {}", holder.node, holder.warning);
 }
 
 }  // namespace anel

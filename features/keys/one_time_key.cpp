@@ -1,6 +1,6 @@
 #include "features/keys/one_time_key.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/base/try.hpp"
 #include "common/files/data_folder/errors.hpp"
@@ -14,7 +14,7 @@ namespace {
 /// Uses hexadecimal, because the text of a key may contain slashes.
 std::string announcement_of(const std::string& public_key) {
     std::string name{one_time_key_prefix};
-    for (const char letter : public_key) name += fmt::format("{:02x}", static_cast<unsigned char>(letter));
+    for (const char letter : public_key) name += std::format("{:02x}", static_cast<unsigned char>(letter));
     return name;
 }
 

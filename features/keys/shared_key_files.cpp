@@ -1,9 +1,8 @@
 #include "features/keys/shared_key_files.hpp"
 
-#include <fmt/format.h>
-
 #include <array>
 #include <chrono>
+#include <format>
 
 #include "common/base/random_number.hpp"
 
@@ -18,7 +17,7 @@ Result<bool> replace_key_file(const Folder& folder, const std::string& name, con
     return true;
 }
 
-std::string path_of_change(const std::string& name) { return fmt::format("{}/{}.key", key_changes_folder, name); }
+std::string path_of_change(const std::string& name) { return std::format("{}/{}.key", key_changes_folder, name); }
 
 }  // namespace
 
@@ -27,7 +26,7 @@ Result<std::optional<SharedKeys>> read_shared_keys(const Folders& folders) {
     auto keys = parse_shared_keys(ANEL_TRY(read_key_file(folders.anel, shared_keys_file)));
     if (keys) return std::move(*keys);
     return unusable(
-        fmt::format("{}: {}", (folders.path / ledger_folder / shared_keys_file).string(), keys.error().message()),
+        std::format("{}: {}", (folders.path / ledger_folder / shared_keys_file).string(), keys.error().message()),
         keys.error().code == ErrorCode::unsupported
             ? ""
             : "move the file away so that the node fetches the keys from the servers");
@@ -69,7 +68,7 @@ Result<void> copy_shared_keys(const Folders& from, const Folders& to) {
 Result<std::string> add_key_change(const Folders& folders, const KeySet& change) {
     const auto folder = ANEL_TRY(make_folder(folders, folders.anel, key_changes_folder));
     const auto now = std::chrono::system_clock::now().time_since_epoch().count();
-    auto name = fmt::format("{:016x}-{:016x}", now, random_number());
+    auto name = std::format("{:016x}-{:016x}", now, random_number());
     ANEL_TRY(write_key_file(folder, name + ".key", to_text(SharedKeys{.set = change})));
     return name;
 }
@@ -97,7 +96,7 @@ Result<KeyPair> read_ring_pair(const Folders& folders, const std::string& server
         "restart is needed";
     const auto pair = read_stored_certificate(path);
     if (!pair) {
-        return failure(pair.error().code, fmt::format("it lacks the ring's secret key ({})", pair.error().message()),
+        return failure(pair.error().code, std::format("it lacks the ring's secret key ({})", pair.error().message()),
                        hint);
     }
     std::array<char, 41> derived{};
@@ -105,7 +104,7 @@ Result<KeyPair> read_ring_pair(const Folders& folders, const std::string& server
         derived.data() == server) {
         return KeyPair{server, pair->secret_key};
     }
-    return failure(ErrorCode::bad_configuration, fmt::format("{} is not the ring's secret key", path.string()), hint);
+    return failure(ErrorCode::bad_configuration, std::format("{} is not the ring's secret key", path.string()), hint);
 }
 
 std::vector<std::string> key_warnings_in(const std::filesystem::path& data) {

@@ -1,6 +1,6 @@
 #include "features/monitoring/http_access.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/hash/crc32c.hpp"
 #include "common/hash/sha256.hpp"
@@ -60,14 +60,14 @@ bool has_in_headers(const HttpRequest& request, const std::string& token) {
 HttpResponse store_in_cookie(const HttpRequest& request, const std::string& token, std::string_view path,
                              std::string_view fragment = {}) {
     // The location is relative and the cookie has no `Path`, because a proxy may serve the page under any path.
-    const auto page = fmt::format("./{}", path.substr(path.rfind('/') + 1));
+    const auto page = std::format("./{}", path.substr(path.rfind('/') + 1));
     auto location = page;
     for (const auto& parameter : parameters_of(request.query)) {
         if (parameter.name != "token") location.append(location == page ? "?" : "&").append(parameter.text);
     }
     // Browsers share cookies between all ports of a host, so each token needs a cookie name of its own. Behind a TLS
     // proxy, mark the cookie as Secure so that the browser never sends it over plain HTTP.
-    const auto cookie = fmt::format("{}{:08x}={}; HttpOnly; SameSite=Lax{}", cookie_prefix, crc32c(as_bytes(token)),
+    const auto cookie = std::format("{}{:08x}={}; HttpOnly; SameSite=Lax{}", cookie_prefix, crc32c(as_bytes(token)),
                                     token, request.header("X-Forwarded-Proto") == "https" ? "; Secure" : "");
     return plain_answer(303, "the access token has been stored in a cookie",
                         {{"Set-Cookie", cookie}, {"Location", location.append(fragment)}});
@@ -96,7 +96,7 @@ std::optional<HttpResponse> check_access(const HttpRequest& request, const std::
     if (may_see_page && !(is_search && request.path == search_results_path)) return std::nullopt;
     refusals.add(&RefusalCounters::http_without_token, request.address, "the status page requires a token");
     return plain_answer(401,
-                        fmt::format("an access token is required: run anel status {} to get a link that includes it "
+                        std::format("an access token is required: run anel status {} to get a link that includes it "
                                     "(with Compose, put docker compose exec cluster_sync_1 before it)",
                                     is_search ? "--search" : "--page"),
                         {{"WWW-Authenticate", "Bearer"}});
@@ -109,7 +109,7 @@ HttpResponse prove_token(const HttpRequest& request, const SearchAccess& search,
     const bool is_this_address = hosts == listening_hosts("localhost") ? host == "localhost" || host == "127.0.0.1"
                                                                        : hosts.front() == host || hosts.front() == "*";
     if (!is_local_request(request) || !is_this_address) return plain_answer(403, "a proof is only for this machine");
-    const auto hash = sha256({fmt::format("{} {}:{} ", request.query, host, port), search.token});
+    const auto hash = sha256({std::format("{} {}:{} ", request.query, host, port), search.token});
     return plain_answer(200, to_base64(hash_bytes(hash)), {{"Access-Control-Allow-Origin", "*"}});
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <format>
 
 #include "common/os/log.hpp"
 #include "common/text/plural.hpp"
@@ -17,7 +18,7 @@ double seconds_in(Duration time) { return std::chrono::duration<double>{time}.co
 /// Formats the member ids, for example "0 2 3".
 std::string names_of(const std::vector<Member>& members) {
     std::string names;
-    for (const auto& member : members) names += fmt::format("{}{}", names.empty() ? "" : " ", member.id.value);
+    for (const auto& member : members) names += std::format("{}{}", names.empty() ? "" : " ", member.id.value);
     return names;
 }
 
@@ -25,17 +26,17 @@ std::string text_of(NodeId reporter, const Suspect& suspect) {
     const auto about = suspect.about.value;
     switch (suspect.reason) {
         case SuspectReason::link_dropped:
-            return fmt::format("node {} lost its connection to node {}", reporter.value, about);
+            return std::format("node {} lost its connection to node {}", reporter.value, about);
         case SuspectReason::token_overdue:
             // A node that was only waiting does not know where the token is.
-            if (suspect.about == reporter) return fmt::format("node {} timed out waiting for the token", about);
-            return fmt::format("node {} did not acknowledge the token from node {}", about, reporter.value);
-        case SuspectReason::join: return fmt::format("node {} asked to join", about);
-        case SuspectReason::leave: return fmt::format("node {} is leaving", about);
+            if (suspect.about == reporter) return std::format("node {} timed out waiting for the token", about);
+            return std::format("node {} did not acknowledge the token from node {}", about, reporter.value);
+        case SuspectReason::join: return std::format("node {} asked to join", about);
+        case SuspectReason::leave: return std::format("node {} is leaving", about);
         case SuspectReason::epoch_must_end:
-            return fmt::format("node {} can no longer write in the current epoch", about);
-        case SuspectReason::link_failed: return fmt::format("the link to node {} did not come up", about);
-        case SuspectReason::start_overdue: return fmt::format("node {} timed out waiting for the first token", about);
+            return std::format("node {} can no longer write in the current epoch", about);
+        case SuspectReason::link_failed: return std::format("the link to node {} did not come up", about);
+        case SuspectReason::start_overdue: return std::format("node {} timed out waiting for the first token", about);
     }
     return "?";
 }
@@ -43,12 +44,12 @@ std::string text_of(NodeId reporter, const Suspect& suspect) {
 std::string text_of(NodeId self, const OpenRound& open) {
     std::string bids;
     for (const auto& bid : open.bids) {
-        bids += fmt::format("{}node {} ({})", bids.empty() ? "" : ", ", bid.node.value,
-                            bid.earliest ? fmt::format("time {}", *bid.earliest) : "no messages");
+        bids += std::format("{}node {} ({})", bids.empty() ? "" : ", ", bid.node.value,
+                            bid.earliest ? std::format("time {}", *bid.earliest) : "no messages");
     }
-    return fmt::format(
+    return std::format(
         "{}; {}; bids: {}",
-        open.candidate == self ? "stands as the candidate" : fmt::format("votes for node {}", open.candidate.value),
+        open.candidate == self ? "stands as the candidate" : std::format("votes for node {}", open.candidate.value),
         plural(static_cast<std::uint64_t>(std::popcount(open.votes)), "vote"), bids.empty() ? "none" : bids);
 }
 
@@ -56,11 +57,11 @@ std::string text_of(NodeId self, const OpenRound& open) {
 std::string text_of(NodeId self, const Token& token) {
     const auto* result = token.closed.empty() || !token.closed.back().result ? nullptr : &*token.closed.back().result;
     if (result != nullptr && result->rounds == 1 && token.closed.back().writer == self) {
-        return fmt::format("won the vote, and wrote {} as round {}{}", plural(result->count, "message"),
+        return std::format("won the vote, and wrote {} as round {}{}", plural(result->count, "message"),
                            result->round.value, token.open ? "; " + text_of(self, *token.open) : "");
     }
     if (token.open) return text_of(self, *token.open);
-    return result ? fmt::format("passes on the result of round {}", result->round.value) : "passes the token on";
+    return result ? std::format("passes on the result of round {}", result->round.value) : "passes the token on";
 }
 
 /// Explains why a node is missing from a new view. The default reason is that it did not respond to the coordinator.
@@ -95,7 +96,7 @@ std::string Observer::why_ended(Instant now) const {
         if (reason == SuspectReason::leave) return text_of(node, {{}, reason, node});
     }
     const bool was_paused = resumed_at_ && now < *resumed_at_ + 2 * stall;
-    return was_paused ? fmt::format("node {} was paused", self_.value) : reason_;
+    return was_paused ? std::format("node {} was paused", self_.value) : reason_;
 }
 
 void Observer::awake(Instant now) {
@@ -119,11 +120,11 @@ bool Observer::was_away(Epoch next) const {
 }
 
 std::string Observer::why_changed_to(const std::vector<NodeId>& members) const {
-    if (views_.empty()) return fmt::format("node {} started", self_.value);
+    if (views_.empty()) return std::format("node {} started", self_.value);
     const auto& before = views_.back().members;
     std::string text;
     const auto add = [&](NodeId node, std::string_view what) {
-        text += fmt::format("{}node {} {}", text.empty() ? "" : "; ", node.value, what);
+        text += std::format("{}node {} {}", text.empty() ? "" : "; ", node.value, what);
     };
     for (const auto node : before) {
         if (std::ranges::count(members, node) > 0) continue;
@@ -220,7 +221,7 @@ void Observer::observe(const Input& input, Moment now) {
                        ++(fenced ? counters_.rounds_fenced : counters_.rounds_disk_full);
                        if (!fenced) return;
                        history_.add(TokenEvent::Kind::fenced, writing_token_);
-                       reason_ = fmt::format("node {} was fenced while writing a round", self_.value);
+                       reason_ = std::format("node {} was fenced while writing a round", self_.value);
                        log_info("fenced: the ledger refused this node's round, because its epoch has ended");
                    },
                    [&](const RoundWritten&) {
@@ -329,7 +330,7 @@ void Observer::observe(const TransportCounters& counters, Instant now) {
 }
 
 void Observer::link_bind_failed(const Error& error, Instant now) {
-    link_port_warning_ = fmt::format("node {} cannot join the ring, because {}", self_.value, error.message());
+    link_port_warning_ = std::format("node {} cannot join the ring, because {}", self_.value, error.message());
     if (has_logged_link_port_ || !link_port_log_.may_log(now)) return;
     has_logged_link_port_ = true;
     log_warning("{}", *link_port_warning_);
@@ -363,7 +364,7 @@ void Observer::after(const NodeStatus& status, Moment now) {
         for (const auto& member : status.view->members) members.push_back(member.id);
         // A node that was away does not know when or why the others left.
         const bool rejoins = was_away(status.view->epoch);
-        const auto why = rejoins ? fmt::format("node {} joined", self_.value) : why_changed_to(members);
+        const auto why = rejoins ? std::format("node {} joined", self_.value) : why_changed_to(members);
         views_.push_back({status.view->epoch, status.view->coordinator, members, why, now.wall_us,
                           rejoins ? std::map<NodeId, Departure>{} : departures_before(*status.view, now.steady)});
         if (views_.size() > views_kept) views_.pop_front();

@@ -1,8 +1,7 @@
 #include "features/monitoring/report_text.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <nlohmann/json.hpp>
 
 #include "common/os/clock.hpp"
@@ -102,14 +101,14 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
     if (node.view) {
         for (const auto& member : node.view->members) {
             members.push_back(member.id.value);
-            incarnations.push_back(fmt::format("{:016x}", member.incarnation.value));
+            incarnations.push_back(std::format("{:016x}", member.incarnation.value));
         }
     }
     const auto why = refuses_because(node.readiness);
     const auto retention = process.retention.last_scan();
     nlohmann::ordered_json json{
         {"node", config.self.value},
-        {"incarnation", fmt::format("{:016x}", process.incarnation.value)},
+        {"incarnation", std::format("{:016x}", process.incarnation.value)},
         {"version", this_build().version},
         {"commit", this_build().commit},
         {"protocols", this_build().protocols},

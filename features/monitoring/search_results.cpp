@@ -1,8 +1,7 @@
 #include "features/monitoring/search_results.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "common/http/url.hpp"
@@ -46,7 +45,7 @@ bool set_parameter(PageQuery& query, std::string_view name, const std::string& v
 
 std::string json_line(const RoundText& round, const ParsedMessage& message) {
     if (message.client) return std::string{message.text};
-    auto line = fmt::format(R"({{"sequence":{},"round":{},"time":"{}","node":{},)", message.sequence.value,
+    auto line = std::format(R"({{"sequence":{},"round":{},"time":"{}","node":{},)", message.sequence.value,
                             round.round.value, utc_text(round.wall_us), message.node.value);
     append_json_member(line, "message", message.payload().value_or(""));
     return line + "}\n";
@@ -72,7 +71,7 @@ public:
         const auto bounds = ANEL_TRY(folder_.reader().find(query_.period));
         const Sequence first = std::max(bounds.first, bounds.oldest);
         if (query_.period != Search{} && bounds.first < bounds.oldest && bounds.first <= bounds.last)
-            warnings_["start"] = fmt::format("the log starts at sequence {}; older messages were removed", first.value);
+            warnings_["start"] = std::format("the log starts at sequence {}; older messages were removed", first.value);
         const bool is_forward = query_.after != Sequence{};
         const Sequence next =
             ANEL_TRY(is_forward ? search_forward(first, bounds.last) : search_backward(first, bounds.last));
@@ -155,7 +154,7 @@ private:
         if (found && found->end < last) return read_failure(ReadFault::unreadable, "the ledger has changed");
         if (found || found.error().resume <= cursor.sequence.next()) return found;
         // Each window meets a long gap anew. Its end stays the same, and the last window knows where it begins.
-        warnings_[fmt::format("gap before {}", found.error().resume.value)] = found.error().text;
+        warnings_[std::format("gap before {}", found.error().resume.value)] = found.error().text;
         return MatchList{{.sequence = {found.error().resume.value - 1}}, last};
     }
 
@@ -167,7 +166,7 @@ private:
         while (const auto* one = parser.next())
             messages.push_back({part.round, part.wall_us, part.hash, one->sequence, 1, one->text});
         if (parser.is_whole()) return messages;
-        warnings_[fmt::format("round {}", part.round.value)] = not_messages(part).text;
+        warnings_[std::format("round {}", part.round.value)] = not_messages(part).text;
         return {};
     }
 

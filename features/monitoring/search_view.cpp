@@ -1,8 +1,7 @@
 #include "features/monitoring/search_view.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "features/monitoring/report_text.hpp"
 
@@ -22,14 +21,14 @@ void SearchView::search(const std::string& address, std::string_view forwarded_f
     auto parsed = parse_page_query(query);
     if (!parsed) return reply(plain_answer(400, parsed.error().message()));
     // Only the last address was added by the proxy. The visitor can choose the others.
-    const auto visitor = fmt::format("{} {}", address, forwarded_for.substr(forwarded_for.rfind(',') + 1));
+    const auto visitor = std::format("{} {}", address, forwarded_for.substr(forwarded_for.rfind(',') + 1));
     const std::scoped_lock lock{mutex_};
     const auto is_from_peer = [&](const std::string& one) { return one.starts_with(address + ' '); };
     if (thread_.queued() >= queued_searches_max ||
         std::ranges::count_if(waiting_, is_from_peer) >= queued_searches_per_address_max ||
         waiting_.count(visitor) >= queued_searches_per_visitor_max)
         return reply(retry_later("this node is busy with other searches"));
-    thread_.submit(fmt::format("address {} at the status page", address),
+    thread_.submit(std::format("address {} at the status page", address),
                    [this, entry = waiting_.insert(visitor), asked = std::move(*parsed),
                     reply = std::move(reply)](FolderSearch& folder) {
                        {
@@ -44,7 +43,7 @@ HttpResponse SearchView::run_step(FolderSearch& folder, const PageQuery& query) 
     auto found = search_step(folder, query);
     if (!found) return plain_answer(found.error().fault == ReadFault::malformed ? 400 : 500, found.error().text);
     if (const auto why = options_.why_stale(); !why.empty())
-        (*found)["warnings"]["stale"] = fmt::format("this node may lack the newest messages, because {}", why);
+        (*found)["warnings"]["stale"] = std::format("this node may lack the newest messages, because {}", why);
     return {200, "application/json", as_text(*found)};
 }
 

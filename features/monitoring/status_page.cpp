@@ -1,6 +1,6 @@
 #include "features/monitoring/status_page.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/base/try.hpp"
 #include "common/os/clock.hpp"
@@ -81,7 +81,7 @@ std::optional<Report> StatusPage::ask_loop() {
 
 std::optional<HttpResponse> StatusPage::static_file(std::string_view path) const {
     const auto file = [](const char* type, std::string_view text) {
-        return HttpResponse{200, fmt::format("text/{}; charset=utf-8", type), std::string{text}};
+        return HttpResponse{200, std::format("text/{}; charset=utf-8", type), std::string{text}};
     };
     const bool has_search = process_.settings.http_search;
     if (path == "/") {
@@ -118,7 +118,7 @@ HttpResponse StatusPage::answer(std::string_view path, MessageText text) {
     if (path == "/picture") return {200, "application/json", picture_with(text, picture(*report)) + "\n"};
     const auto state = state_of(report->node);
     const auto why = refuses_because(report->node.readiness);
-    if (path == "/readyz" && why) return plain_answer(503, fmt::format("{}: {}", state, *why));
+    if (path == "/readyz" && why) return plain_answer(503, std::format("{}: {}", state, *why));
     if (path == "/readyz" || path == "/healthz") return plain_answer(200, state);
     return plain_answer(404, "not found; the paths are /, /search, /status, /metrics, /healthz, /readyz and /picture");
 }

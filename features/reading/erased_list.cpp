@@ -1,6 +1,6 @@
 #include "features/reading/erased_list.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/base/format_version.hpp"
 #include "common/files/data_folder/errors.hpp"
@@ -14,8 +14,8 @@ namespace {
 constexpr TextFormat erasure_format{"erased", 1};
 
 std::string text_of(const Erasure& erasure) {
-    const auto text = fmt::format("{}{}\n{}\n", erasure_format.first_line(), erasure.sequences.list(), erasure.reason);
-    return fmt::format("{}crc {}\n", text, crc32c(as_bytes(text)));
+    const auto text = std::format("{}{}\n{}\n", erasure_format.first_line(), erasure.sequences.list(), erasure.reason);
+    return std::format("{}crc {}\n", text, crc32c(as_bytes(text)));
 }
 
 }  // namespace
@@ -55,7 +55,7 @@ Result<File> lock_out_rewrites(const Folders& folders) {
         !is_write_locked(file, rewrite_byte)) {
         return file;
     }
-    return unusable(fmt::format("another anel erase or anel repair --from is working on {}", folders.path.string()),
+    return unusable(std::format("another anel erase or anel repair --from is working on {}", folders.path.string()),
                     "try again when that has finished");
 }
 

@@ -1,8 +1,7 @@
 // The ordinary message that records an erasure: {"anel_erased":[[5,5],[7,9]],"reason":"request 55"}
 #pragma once
 
-#include <fmt/format.h>
-
+#include <format>
 #include <optional>
 #include <string>
 
@@ -18,7 +17,7 @@ inline constexpr std::string_view erasure_record_begin = R"({"anel_erased":[)";
 [[nodiscard]] inline std::string record_of(const Erasure& erasure) {
     std::string record{erasure_record_begin};
     for (const auto& [first, last] : erasure.sequences.ranges())
-        record += fmt::format("[{},{}],", first.value, last.value);
+        record += std::format("[{},{}],", first.value, last.value);
     record.back() = ']';
     append_json_member(record += ',', "reason", erasure.reason);
     return record + '}';

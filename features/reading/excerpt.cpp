@@ -1,10 +1,10 @@
 #include "features/reading/excerpt.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <span>
 #include <utility>
 
@@ -70,7 +70,7 @@ Result<std::optional<Excerpt>> open_excerpt(const std::filesystem::path& folder)
     auto lines = ExcerptLines::open(excerpt, excerpt.names.front());
     if (lines && lines->next().value_or("").starts_with("Container ")) {
         return failure(ErrorCode::bad_configuration,
-                       fmt::format("{} has no ledger, and its files use the classic format, whose lines have no "
+                       std::format("{} has no ledger, and its files use the classic format, whose lines have no "
                                    "sequence numbers",
                                    folder.string()),
                        "specify the data folder or a backup");
@@ -130,7 +130,7 @@ Result<bool> ExcerptLines::fill() {
     if (!read) return forward_error(read);
     offset_ += *read;
     if (*read == 0 && archive_ && archive_->has_met_damage())
-        return failure(ErrorCode::io_failed, fmt::format("{} is damaged after byte {} of its text", name_, offset_));
+        return failure(ErrorCode::io_failed, std::format("{} is damaged after byte {} of its text", name_, offset_));
     return *read > 0;
 }
 

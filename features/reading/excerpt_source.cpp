@@ -1,8 +1,7 @@
 #include "features/reading/excerpt_source.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <iterator>
 #include <thread>
 
@@ -23,8 +22,8 @@ ReadResult<void> ExcerptSource::advance() {
     if (!message || (before && message->first <= before->first)) {
         return read_failure(
             ReadFault::damaged,
-            fmt::format("{} has an invalid or out-of-order line {}", excerpt_.names[file_],
-                        before ? fmt::format("after sequence {}", before->first.value) : "at its start"));
+            std::format("{} has an invalid or out-of-order line {}", excerpt_.names[file_],
+                        before ? std::format("after sequence {}", before->first.value) : "at its start"));
     }
     message_ = message;
     return {};
@@ -87,7 +86,7 @@ ReadResult<void> ExcerptSource::seek(Sequence wanted) {
     if (later != files_.begin() && message_) resume = std::min(resume, message_->first);
     return read_failure(
         ReadFault::removed,
-        fmt::format("{} cannot be read: not in this excerpt", sequences_text(wanted, {resume.value - 1})), resume);
+        std::format("{} cannot be read: not in this excerpt", sequences_text(wanted, {resume.value - 1})), resume);
 }
 
 ReadResult<std::optional<ReadBatch>> ExcerptSource::read(const Cursor& cursor, std::size_t bytes,

@@ -1,8 +1,7 @@
 #include "features/reading/folder_reader.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "common/hash/crc32c.hpp"
 #include "common/text/plural.hpp"
@@ -64,7 +63,7 @@ ReadResult<Bounds> FolderReader::find(const Search& search) {
     if (search.offset != 0 && found->first > end()) {
         // An offset past the end comes from another ledger, or from before a restore.
         if (const auto bytes = ANEL_TRY(rounds_->output().size()); search.offset > bytes) {
-            return read_failure(ReadFault::malformed, fmt::format("offset {} is beyond the {} of the output",
+            return read_failure(ReadFault::malformed, std::format("offset {} is beyond the {} of the output",
                                                                   search.offset, plural(bytes, "byte")));
         }
     }
@@ -226,7 +225,7 @@ ReadResult<ReadBatch> FolderReader::explain(Sequence sequence, const std::option
     const auto name = output.name_of(file);
     const auto refuse = [&](ReadFault fault, Sequence resume, const std::string& why) {
         return read_failure(
-            fault, fmt::format("{} cannot be read: {}", sequences_text(sequence, {resume.value - 1}), why), resume);
+            fault, std::format("{} cannot be read: {}", sequences_text(sequence, {resume.value - 1}), why), resume);
     };
     if (ANEL_TRY(output.is_removed(file))) {
         const auto* retained = &manifest().after(file.number);
@@ -234,7 +233,7 @@ ReadResult<ReadBatch> FolderReader::explain(Sequence sequence, const std::option
         const auto others = retained->number > file.number + 1 ? " to " + rotated_name(retained->number - 1) : "";
         const bool has_index = ANEL_TRY(rounds_->ledger().folders.data.has(index_name(file.number)));
         auto gap = refuse(ReadFault::removed, retained->base_sequence.next(),
-                          fmt::format("{}{} {} not there; {}", name, others, others.empty() ? "is" : "are",
+                          std::format("{}{} {} not there; {}", name, others, others.empty() ? "is" : "are",
                                       has_index ? "restore the missing files to read these messages"
                                                 : "messages deleted by retention can be read from a backup"));
         // An adoption keeps a gap between two files open, so that the missing files can still be put back.
@@ -249,7 +248,7 @@ ReadResult<ReadBatch> FolderReader::explain(Sequence sequence, const std::option
     if (entry) {
         return refuse(
             ReadFault::damaged, resume,
-            fmt::format("{} was changed or truncated after byte {}{}{}", name, entry->output_offset - file.base,
+            std::format("{} was changed or truncated after byte {}{}{}", name, entry->output_offset - file.base,
                         name.ends_with(".zst") ? " of text" : "", repair_hint));
     }
     const auto reaches_sequence = [&](const IndexEntry& one) { return one.last() >= sequence; };
@@ -257,11 +256,11 @@ ReadResult<ReadBatch> FolderReader::explain(Sequence sequence, const std::option
     if (round <= last_round() && !ANEL_TRY(rounds_->first_intact(round, round))) {
         return refuse(
             ReadFault::damaged, resume,
-            fmt::format("{} is damaged or missing; the text is in {}{}", index_name(file.number), name, repair_hint));
+            std::format("{} is damaged or missing; the text is in {}{}", index_name(file.number), name, repair_hint));
     }
     auto accepted =
         refuse(ReadFault::removed, resume,
-               fmt::format("their loss was accepted in a restore or repair; any remaining text is in {}", name));
+               std::format("their loss was accepted in a restore or repair; any remaining text is in {}", name));
     accepted.error().is_accepted_loss = true;
     return accepted;
 }

@@ -1,5 +1,6 @@
 // Checks that the ledger has the history of a reader's cursor (docs/internals/design.md, promise S7).
-#include <fmt/format.h>
+
+#include <format>
 
 #include "features/reading/folder_reader.hpp"
 
@@ -16,7 +17,7 @@ ReadResult<Cursor> FolderReader::check_history(const Cursor& cursor) {
     const Cursor found{identity().id, cursor.sequence, entry ? entry->hash : cursor.hash};
     if (cursor.hash == 0 || (entry && entry->hash == cursor.hash)) return found;
     if (entry) {
-        return std::unexpected{other_history(fmt::format(
+        return std::unexpected{other_history(std::format(
             "the message at the reader's position (sequence {}) has changed, and the ledger ends at sequence {}", at,
             end().value))};
     }
@@ -25,7 +26,7 @@ ReadResult<Cursor> FolderReader::check_history(const Cursor& cursor) {
     if (cursor.sequence <= end() && ANEL_TRY(rounds_->output().is_removed(file_of(cursor.sequence)))) return found;
     if (cursor.sequence <= end()) {
         return read_failure(ReadFault::damaged,
-                            fmt::format("the reader's cursor at sequence {} cannot be checked, because {} has no "
+                            std::format("the reader's cursor at sequence {} cannot be checked, because {} has no "
                                         "entry for it: restore that file",
                                         at, index_name(file_of(cursor.sequence).number)),
                             cursor.sequence.next());
@@ -38,13 +39,13 @@ ReadError FolderReader::other_ledger(const Cursor& cursor) {
     const auto refuse = [&](std::string_view why, Sequence resume = {}) {
         return ReadError{
             ReadFault::other_ledger,
-            fmt::format("the reader is at sequence {} of ledger {:016x}, but this is ledger {:016x}, which "
+            std::format("the reader is at sequence {} of ledger {:016x}, but this is ledger {:016x}, which "
                         "ends at sequence {}: {}",
                         cursor.sequence.value, cursor.ledger.value, identity().id.value, end().value, why),
             resume};
     };
     const auto shares_up_to = [&](Sequence last) {
-        return refuse(fmt::format("this ledger was created by a restore or repair, and the two have the same messages "
+        return refuse(std::format("this ledger was created by a restore or repair, and the two have the same messages "
                                   "up to sequence {}, so go on at sequence {}",
                                   last.value, last.next().value),
                       last.next());
@@ -58,7 +59,7 @@ ReadError FolderReader::other_ledger(const Cursor& cursor) {
     // The reader's ledger may have been restored from this one, which then has the messages that the restore gave up.
     if (checked) {
         return refuse(
-            fmt::format("one of them was created by a restore or repair, and this may be the older one. If it "
+            std::format("one of them was created by a restore or repair, and this may be the older one. If it "
                         "is the right one, go on at sequence {}",
                         cursor.sequence.next().value));
     }
@@ -69,7 +70,7 @@ ReadError FolderReader::other_ledger(const Cursor& cursor) {
 }
 
 ReadError FolderReader::ends_before(const Cursor& cursor) const {
-    return other_history(fmt::format("the ledger ends with {}, and no longer has {} that the reader already received",
+    return other_history(std::format("the ledger ends with {}, and no longer has {} that the reader already received",
                                      end().value, sequences_text(end().next(), cursor.sequence)));
 }
 
@@ -77,7 +78,7 @@ ReadError FolderReader::ends_before(const Cursor& cursor) const {
 ReadError FolderReader::other_history(std::string_view what) const {
     const Sequence resume = oldest().value_or(Sequence{1});
     return {ReadFault::other_history,
-            fmt::format("a backup or a snapshot was restored: {}; earlier messages may have changed too, so go on at "
+            std::format("a backup or a snapshot was restored: {}; earlier messages may have changed too, so go on at "
                         "sequence {} to miss none",
                         what, resume.value),
             resume};

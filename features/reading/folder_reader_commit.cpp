@@ -1,7 +1,7 @@
 // Commits the cursor of a named reader, after checking the caller's permissions and the new position.
-#include <fmt/format.h>
 
 #include <algorithm>
+#include <format>
 
 #include "common/reading/named_reader.hpp"
 #include "features/reading/folder_reader.hpp"
@@ -13,7 +13,7 @@ namespace anel {
 namespace {
 
 std::unexpected<ReadError> refuse_name(const std::string& name, std::string_view why) {
-    return read_failure(ReadFault::name_refused, fmt::format("the reader {} {}", name, why));
+    return read_failure(ReadFault::name_refused, std::format("the reader {} {}", name, why));
 }
 
 /// Both hints keep the reader's position. A reader that is merely removed would deliver the whole log again.
@@ -21,12 +21,12 @@ std::unexpected<ReadError> refuse_other_key(const ReaderName& reader) {
     if (reader.key.empty()) {
         return refuse_name(
             reader.name,
-            fmt::format("was created without a key, so a key cannot use it: choose another name, or run "
+            std::format("was created without a key, so a key cannot use it: choose another name, or run "
                         "anel reader remove {0} and then start once at sequence {1} (--sequence {1}.. with "
                         "anel read or anel watch)",
                         reader.name, reader.committed_to.next().value));
     }
-    return refuse_name(reader.name, fmt::format("belongs to the key {0}: choose another name, or use a key that may "
+    return refuse_name(reader.name, std::format("belongs to the key {0}: choose another name, or use a key that may "
                                                 "use the client id {0} (anel key new NAME --ids {0})",
                                                 reader.key));
 }
@@ -38,12 +38,12 @@ ReadResult<void> check_name_limit(const std::string& name, const std::vector<Rea
     const auto most = user.is_feed_client ? limits::reader_names_feed_max : limits::reader_names_max;
     if (all.size() >= most) {
         return refuse_name(
-            name, fmt::format("cannot be created: the data folder already has {} named readers; {}", all.size(), hint));
+            name, std::format("cannot be created: the data folder already has {} named readers; {}", all.size(), hint));
     }
     const auto own = static_cast<std::size_t>(std::ranges::count(all, user.key, &ReaderName::key));
     if (user.key.empty() || own < limits::reader_names_of_key_max) return {};
     return refuse_name(
-        name, fmt::format("cannot be created: the key {} already has {} named readers; {}", user.key, own, hint));
+        name, std::format("cannot be created: the key {} already has {} named readers; {}", user.key, own, hint));
 }
 
 /// Builds the error for a failed commit. For feed clients, or if the disk is full, the error is reported as temporary.
@@ -52,7 +52,7 @@ std::unexpected<ReadError> cannot_commit(const std::string& name, const Error& e
     if (error.code == ErrorCode::modified_externally) return read_failure(ReadFault::name_refused, error.message());
     if (user.is_feed_client || error.code == ErrorCode::disk_full)
         return read_failure(ReadFault::unreadable, error.message());
-    return refuse_name(name, fmt::format("cannot commit its cursor in this folder ({}): without write access, read "
+    return refuse_name(name, std::format("cannot commit its cursor in this folder ({}): without write access, read "
                                          "from a feed (ANEL_FEED_PORT)",
                                          error.message()));
 }

@@ -1,7 +1,7 @@
 // A backup lists its keys, settings and cursors with their checksums, so a restore would take any change for damage.
 #pragma once
 
-#include <fmt/format.h>
+#include <format>
 
 #include "ring/ledger/markers.hpp"
 
@@ -11,7 +11,7 @@ namespace anel {
 inline Result<void> check_not_backup(const Folders& folders) {
     if (folders.anel.size_of(name_of(Marker::backup)) == 0) return {};
     return unusable(
-        fmt::format("{} is a backup, so its keys, settings and named readers cannot be changed", folders.path.string()),
+        std::format("{} is a backup, so its keys, settings and named readers cannot be changed", folders.path.string()),
         "specify the data folder, or restore the backup first");
 }
 

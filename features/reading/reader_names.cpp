@@ -1,10 +1,10 @@
 #include "features/reading/reader_names.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <cstring>
+#include <format>
 #include <functional>
 
 #include "common/files/io/durable_file.hpp"
@@ -23,8 +23,8 @@ constexpr std::size_t round_counter = 7;
 constexpr std::size_t backup_offset = 64;
 constexpr std::size_t backup_bytes = 1024;  ///< the path serves only to name the backup in messages
 
-std::string reader_file(const std::string& name) { return fmt::format("{}/{}", readers_folder, name); }
-std::string reader_path(const std::string& name) { return fmt::format("{}/{}", readers_path, name); }
+std::string reader_file(const std::string& name) { return std::format("{}/{}", readers_folder, name); }
+std::string reader_path(const std::string& name) { return std::format("{}/{}", readers_path, name); }
 
 /// Returns an invalid handle if no reader has ever been created.
 Result<Folder> open_readers(const Folders& folders) { return folders.anel.open_folder(readers_folder); }
@@ -43,8 +43,8 @@ Result<std::optional<MappedPage>> map_reader(const File& file, bool writable) {
 
 Result<MappedPage> map_to_commit(const File& file, const std::string& name) {
     if (auto page = ANEL_TRY(map_reader(file, true))) return std::move(*page);
-    return failure(ErrorCode::modified_externally, fmt::format("{} is damaged", reader_path(name)),
-                   fmt::format("run anel reader remove {}, and restart the reader", name));
+    return failure(ErrorCode::modified_externally, std::format("{} is damaged", reader_path(name)),
+                   std::format("run anel reader remove {}, and restart the reader", name));
 }
 
 Result<ReaderName> read_reader(const File& file, const std::string& name) {

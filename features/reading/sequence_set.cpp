@@ -1,8 +1,7 @@
 #include "features/reading/sequence_set.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <iterator>
 
 #include "common/text/lines.hpp"
@@ -64,9 +63,9 @@ std::string SequenceSet::text() const {
     std::string text = count() == 1 ? "sequence" : "sequences";
     for (std::size_t shown = 0; const auto& [first, last] : ranges_) {
         if (shown == ranges_shown_max)
-            return fmt::format("{} and {} more", text, within(first, ranges_.rbegin()->second).count());
-        text += fmt::format("{}{}", shown++ == 0 ? " " : ", ", first.value);
-        if (last != first) text += fmt::format(" to {}", last.value);
+            return std::format("{} and {} more", text, within(first, ranges_.rbegin()->second).count());
+        text += std::format("{}{}", shown++ == 0 ? " " : ", ", first.value);
+        if (last != first) text += std::format(" to {}", last.value);
     }
     return text;
 }
@@ -74,8 +73,8 @@ std::string SequenceSet::text() const {
 std::string SequenceSet::list() const {
     std::string text;
     for (const auto& [first, last] : ranges_) {
-        text += fmt::format("{}{}", text.empty() ? "" : ",", first.value);
-        if (last != first) text += fmt::format("..{}", last.value);
+        text += std::format("{}{}", text.empty() ? "" : ",", first.value);
+        if (last != first) text += std::format("..{}", last.value);
     }
     return text;
 }

@@ -1,8 +1,7 @@
 #include "features/repair/auto_repair.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <optional>
 
 #include "common/files/data_folder/errors.hpp"
@@ -58,7 +57,7 @@ Result<const char*> manual_repair_reason(const LedgerView& view, const RepairRep
 }
 
 Hint manual_repair(const RepairReport& report, const std::filesystem::path& folder) {
-    if (report.is_backup) return fmt::format("to use its messages, run anel restore {} NEW_FOLDER", folder.string());
+    if (report.is_backup) return std::format("to use its messages, run anel restore {} NEW_FOLDER", folder.string());
     if (report.failure) return report.failure->hint;
     return report.needs_adoption() ? hints::adopt(folder) : hints::repair(folder);
 }
@@ -79,7 +78,7 @@ Result<std::optional<AutoPlan>> plan_auto_repair(const LedgerView& view, const c
     if (const auto* objection = ANEL_TRY(manual_repair_reason(view, report));
         objection != nullptr || otherwise != nullptr) {
         const auto hint = hint_for(view.folders, manual_repair(found, view.folders.path));
-        return modified_externally(fmt::format("{}, and {} is not repaired automatically, because {}", accident,
+        return modified_externally(std::format("{}, and {} is not repaired automatically, because {}", accident,
                                                view.folders.path.string(), objection ? objection : otherwise),
                                    Hint::on_own_line(hint.text));
     }

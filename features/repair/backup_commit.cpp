@@ -1,6 +1,6 @@
 #include "features/repair/backup_commit.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/files/data_folder/folder_lock.hpp"
 #include "common/files/data_folder/remove_tree.hpp"
@@ -104,7 +104,7 @@ Result<void> move_in(const Folders& staged, const std::string& name) {
         data.try_remove(hidden);
         ANEL_TRY(staged.anel.remove(name));
     } else if (!linked && lacks_links(linked.error())) {
-        ANEL_TRY(rename_durably(staged, fmt::format("{}/{}", staging_folder, name), name));
+        ANEL_TRY(rename_durably(staged, std::format("{}/{}", staging_folder, name), name));
     } else {
         return linked ? io_failure("create " + name, EEXIST) : forward_error(linked);
     }
@@ -137,7 +137,7 @@ Result<void> rotate_old_backup(const std::filesystem::path& backup, const Folder
 /// Updates the segment counters to include the appended records, because the next update rolls back to these counters.
 Result<void> count_appended_records(const Folders& staged) {
     const auto ledger = ANEL_TRY(LedgerFile::open(staged, false));
-    if (!ledger) return failure(ErrorCode::ledger_damaged, fmt::format("{}/ledger is missing", staging_folder));
+    if (!ledger) return failure(ErrorCode::ledger_damaged, std::format("{}/ledger is missing", staging_folder));
     const LedgerView view{staged, *ledger, ANEL_TRY(this_boot())};
     auto output = ANEL_TRY(OutputReader::open_without_newest(staged));  // the new output is not in place yet
     const auto snapshot = ANEL_TRY(LedgerSnapshot::take(view, output));
@@ -186,7 +186,7 @@ Result<void> settle(const std::filesystem::path& backup, CutText text) {
 }  // namespace
 
 Result<bool> is_committed(const Folders& folders, const char* ledger) {
-    return folders.data.has(fmt::format("{}/{}", ledger, name_of(Marker::backup)));
+    return folders.data.has(std::format("{}/{}", ledger, name_of(Marker::backup)));
 }
 
 Result<Folders> open_staged_ledger(const std::filesystem::path& backup) {

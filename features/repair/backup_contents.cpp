@@ -1,11 +1,10 @@
 #include "features/repair/backup_contents.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <format>
 #include <set>
 #include <sstream>
 
@@ -14,6 +13,7 @@
 #include "common/hash/crc32c.hpp"
 #include "common/protocol/certificate.hpp"
 #include "common/reading/source.hpp"
+#include "common/text/concat.hpp"
 #include "features/keys/shared_key_files.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/transport/key_pair.hpp"
@@ -23,7 +23,7 @@ namespace {
 
 constexpr std::string_view non_replica_line = "one folder\n";
 
-std::string path_of(const ReaderName& reader) { return fmt::format("{}{}", readers_prefix, reader.name); }
+std::string path_of(const ReaderName& reader) { return std::format("{}{}", readers_prefix, reader.name); }
 
 /// Returns nullopt if the file does not exist.
 Result<std::optional<std::string>> text_of_file(const Folder& folder, const std::string& name) {
@@ -33,10 +33,10 @@ Result<std::optional<std::string>> text_of_file(const Folder& folder, const std:
     return ANEL_TRY(file.read_start(bytes_max));
 }
 
-std::string with_checksum(std::string_view text) { return fmt::format("{}crc {}\n", text, crc32c(as_bytes(text))); }
+std::string with_checksum(std::string_view text) { return std::format("{}crc {}\n", text, crc32c(as_bytes(text))); }
 
 std::string line_of(const ReaderName& reader, const BackupContents::File& file) {
-    return fmt::format("reader {} {} {} {}{}\n", file.bytes, file.crc, reader.name, reader.committed_to.value,
+    return std::format("reader {} {} {} {}{}\n", file.bytes, file.crc, reader.name, reader.committed_to.value,
                        is_client_name(reader.key) ? " " + reader.key : "");
 }
 
@@ -117,7 +117,7 @@ Sequence start_of(const Folders& backup) {
 Result<BackupContents::Files> list_side_files(const Folders& backup) {
     std::vector<std::string> names{"settings", "page.token", server_secret, server_public, shared_keys_file};
     const auto clients = ANEL_TRY(clients_with_keys(backup));
-    for (const auto& client : clients) names.push_back(fmt::format("{}/{}.key", clients_folder, client));
+    for (const auto& client : clients) names.push_back(std::format("{}/{}.key", clients_folder, client));
     const auto readers = ANEL_TRY(list_readers(backup));
     for (const auto& reader : readers) {
         if (!reader.is_hold()) names.push_back(path_of(reader));
@@ -154,18 +154,18 @@ Result<void> write_contents(const Folders& backup, const Folder& text, BackupCon
     const auto manifest = ANEL_TRY(read_manifest(backup.anel));
     const auto oldest = std::find_if(manifest.begin(), manifest.end() - 1,
                                      [&](const OutputFile& file) { return contents.has_file(file.number); });
-    auto list = fmt::format("{}sequences {} {}\nend {} {}\n", contents.is_of_replica ? "replica\n" : non_replica_line,
+    auto list = std::format("{}sequences {} {}\nend {} {}\n", contents.is_of_replica ? "replica\n" : non_replica_line,
                             oldest->base_sequence.next().value, contents.end.sequence.value, contents.end.round.value,
                             contents.end.offset);
-    list += fmt::format("series {:016x}\n", contents.series != 0 ? contents.series : env().random());
-    for (const auto& [name, file] : contents.text) list += fmt::format("text {} {} {}\n", file.bytes, file.crc, name);
+    list += std::format("series {:016x}\n", contents.series != 0 ? contents.series : env().random());
+    for (const auto& [name, file] : contents.text) list += std::format("text {} {} {}\n", file.bytes, file.crc, name);
     const auto readers = ANEL_TRY(list_readers(backup));
     for (const auto& reader : readers) {
         list += line_of(reader, contents.side_files[path_of(reader)]);
         contents.side_files.erase(path_of(reader));
     }
     for (const auto& [name, file] : contents.side_files)
-        list += fmt::format("side {} {} {}\n", file.bytes, file.crc, name);
+        list += std::format("side {} {} {}\n", file.bytes, file.crc, name);
     return put_marker(backup, Marker::backup, with_checksum(list));
 }
 
@@ -204,7 +204,7 @@ std::string describe_rotated(const Manifest& manifest, std::uint64_t number) {
     if (number >= manifest.back().number) return rotated_name(number);
     const auto first = manifest.file(number).base_sequence.next();
     const auto last = manifest.after(number).base_sequence;
-    return fmt::format("{} ({})", rotated_name(number), first <= last ? sequences_text(first, last) : "no messages");
+    return std::format("{} ({})", rotated_name(number), first <= last ? sequences_text(first, last) : "no messages");
 }
 
 Result<void> verify_contents(const LedgerView& view, const OutputReader& output, VerifyReport& report) {
@@ -223,17 +223,17 @@ Result<void> verify_contents(const LedgerView& view, const OutputReader& output,
     }
     const auto& end = contents.end;
     if (report.last_round < end.round) {
-        add(fmt::format("the backup's journal is stale: it lacks {}",
+        add(std::format("the backup's journal is stale: it lacks {}",
                         report.last_sequence < end.sequence ? sequences_text(report.last_sequence.next(), end.sequence)
                                                             : "its last rounds"));
     } else if (ANEL_TRY(output.size()) < end.offset) {
-        add(fmt::format("output.txt is short or stale: the backup should reach sequence {}", end.sequence.value));
+        add(std::format("output.txt is short or stale: the backup should reach sequence {}", end.sequence.value));
     }
     const auto present = ANEL_TRY(list_side_files(view.folders));
     for (const auto& name : mismatches(contents, present)) {
-        if (!present.contains(name)) add(fmt::format(".anel/{} is missing from the backup", name));
-        else if (!contents.side_files.contains(name)) add(fmt::format(".anel/{} is not part of this backup", name));
-        else add(fmt::format(".anel/{} is damaged, or belongs to a different version of the backup", name));
+        if (!present.contains(name)) add(std::format(".anel/{} is missing from the backup", name));
+        else if (!contents.side_files.contains(name)) add(std::format(".anel/{} is not part of this backup", name));
+        else add(std::format(".anel/{} is damaged, or belongs to a different version of the backup", name));
         report.findings.back().is_missing_secret =
             !present.contains(name) && (name == server_secret || name == page_token_file.name);
     }
@@ -257,7 +257,7 @@ Result<void> check_restorable(const VerifyReport& report) {
         faults.resize(shown_max);
         faults.emplace_back("and more (run anel verify to list all)");
     }
-    return modified_externally(fmt::format("the backup is incomplete: {}", fmt::join(faults, "; ")), accept_loss_hint);
+    return modified_externally(std::format("the backup is incomplete: {}", join(faults, "; ")), accept_loss_hint);
 }
 
 }  // namespace anel

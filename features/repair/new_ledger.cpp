@@ -1,8 +1,7 @@
 #include "features/repair/new_ledger.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/data_folder/remove_tree.hpp"
@@ -48,7 +47,7 @@ Result<void> accept_text(const Folders& fresh, const OutputReader& output, const
     ReadAhead ahead;
     bool is_lost = false;  // whether a lost round has followed the last round with text
     const auto changed = [&](Round) -> Result<void> {
-        return modified_externally(fmt::format("{} was changed during the repair", output.name_of(file)));
+        return modified_externally(std::format("{} was changed during the repair", output.name_of(file)));
     };
     const auto accept = [&](const TextPart& part) -> Result<void> {
         if (part.entry) {
@@ -135,7 +134,7 @@ Result<CheckpointMark> make_journal(const LedgerView& old, const Folders& fresh,
 
 Result<std::string> free_name(const Folders& folders) {
     for (int number = 1;; ++number) {
-        std::string name = fmt::format("{}{}", old_ledger_prefix, number);
+        std::string name = std::format("{}{}", old_ledger_prefix, number);
         if (!ANEL_TRY(folders.data.has(name))) return name;
     }
 }
@@ -187,13 +186,13 @@ Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& ou
     ANEL_TRY(rename_folder(old.folders, ledger_folder, aside));
     ANEL_TRY(rename_folder(old.folders, unfinished_ledger, ledger_folder));
     // Without this file, retention merely keeps the old journal.
-    static_cast<void>(old.folders.anel.open_or_create(fmt::format("{}{}", last_file_prefix, output.newest().number)));
+    static_cast<void>(old.folders.anel.open_or_create(std::format("{}{}", last_file_prefix, output.newest().number)));
     return aside;
 }
 
 Result<bool> has_unfinished_replacement(const Folders& folders) {
     return !ANEL_TRY(folders.data.has(ledger_folder)) &&
-           ANEL_TRY(folders.data.has(fmt::format("{}/ledger", unfinished_ledger)));
+           ANEL_TRY(folders.data.has(std::format("{}/ledger", unfinished_ledger)));
 }
 
 Result<void> finish_replacement(const Folders& folders) {

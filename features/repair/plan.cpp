@@ -1,6 +1,6 @@
 #include "features/repair/plan.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/data_folder/folder_version.hpp"
@@ -51,7 +51,7 @@ private:
     }
 
     [[nodiscard]] std::unexpected<Error> refuse_replica() const {
-        return unusable(fmt::format(
+        return unusable(std::format(
             "{} belongs to a ring on several machines, so adopting it would give new messages sequence numbers that "
             "are already in use: {}. For a standalone ring, make a copy of it with anel backup, and adopt the copy",
             options_.folder.string(), hints::start_on_backup));
@@ -107,7 +107,7 @@ private:
         if (!adopts_alone(options_)) {
             const auto name = options_.folder.string();
             return unusable(
-                fmt::format("there is no ledger in {}: nothing to repair", name),
+                std::format("there is no ledger in {}: nothing to repair", name),
                 has_text(folders_) ? "to rebuild it from the output files, run anel repair --adopt " + name : "");
         }
         auto rebuild = ANEL_TRY(plan_rebuild(folders_, options_));

@@ -1,4 +1,5 @@
-#include <fmt/format.h>
+
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/reading/source.hpp"
@@ -17,7 +18,7 @@ std::string line_of(const VerifyFinding& finding, const RepairReport& report, co
     const auto* from_journal = wrote ? "rewritten from the journal" : "recoverable from the journal";
     const auto of_bytes = [&](std::string_view what) {
         const auto [begin, end] = finding.bytes;
-        return fmt::format("{}: the output from byte {} to {} ({}{})", what, begin, end, plural(end - begin, "byte"),
+        return std::format("{}: the output from byte {} to {} ({}{})", what, begin, end, plural(end - begin, "byte"),
                            finding.first.value == 0 ? "" : ", " + sequences_text(finding.first, finding.last));
     };
     switch (finding.kind) {
@@ -42,7 +43,7 @@ std::string line_of(const VerifyFinding& finding, const RepairReport& report, co
             return of_bytes(report.is_restored()
                                 ? "kept, although it follows the last round, so clients may resend some of it"
                                 : "after the last round, will be saved and replaced with blanks");
-        case index_differs: return fmt::format("{}: {}", from_journal, finding.text);
+        case index_differs: return std::format("{}: {}", from_journal, finding.text);
         case word_index: return (wrote ? "deleted, and a node will rebuild it: " : "can be deleted: ") + finding.text;
         case index_lost:
             return (adopts ? "accepted, so readers cannot get these rounds: "
@@ -80,48 +81,48 @@ const char* planned_step(Preparation preparation) {
 
 std::string outcome_line(const RepairReport& report, const RepairOptions& options) {
     if (const auto* step = report.preparation ? planned_step(*report.preparation) : nullptr)
-        return fmt::format("{}, and then {}checked", step, report.is_migrated ? "" : "the folder would be ");
+        return std::format("{}, and then {}checked", step, report.is_migrated ? "" : "the folder would be ");
     if (!report.adopted && (report.needs_adoption() || report.needs_operator())) {
-        const auto heal = !options.source.empty() ? "" : fmt::format("run {}, or ", heal_command(options.folder));
+        const auto heal = !options.source.empty() ? "" : std::format("run {}, or ", heal_command(options.folder));
         if (report.is_bound_to_log) {
-            return fmt::format(
+            return std::format(
                 "CANNOT be repaired in place, because the folder belongs to a ring on several machines: {}if its node "
                 "refuses to start on it, {}",
                 heal, hints::start_on_backup);
         }
         const bool needs_consent = report.has(FindingKind::file_missing, FindingKind::unreadable);
         const auto accept =
-            fmt::format("anel repair --adopt {}{}", needs_consent ? "--accept-loss " : "", options.folder.string());
+            std::format("anel repair --adopt {}{}", needs_consent ? "--accept-loss " : "", options.folder.string());
         using enum FindingKind;
         if (!needs_consent && !report.has(lost, changed, unchecked, index_lost, incomplete, damaged, sessions)) {
-            return fmt::format("no messages are lost, but {}. To use it: {}",
+            return std::format("no messages are lost, but {}. To use it: {}",
                                report.has(output_missing) ? "output.txt must be rebuilt" : "these files are copies",
                                accept);
         }
-        return fmt::format(
+        return std::format(
             "CANNOT be restored from the journal, which begins at byte {}: {}accept the file as it is: {}",
             report.exact_from, heal, accept);
     }
     if (report.rebuilt && report.rebuilt->first.value != 0) {
         const bool is_refused = report.rebuilt->needs_consent && !options.accept_loss;
-        return fmt::format("{}rebuilt{}: a new ledger with output format {} has {}, in {}",
+        return std::format("{}rebuilt{}: a new ledger with output format {} has {}, in {}",
                            report.is_applied ? "" : "would be ", is_refused ? " with --accept-loss" : "",
                            name_of(*report.first_ledger), plural(report.messages, "message"),
                            sequences_text(report.rebuilt->first, report.last_sequence));
     }
     if (report.first_ledger) {
-        return fmt::format("{}adopted: a new ledger with output format {} begins after that text",
+        return std::format("{}adopted: a new ledger with output format {} begins after that text",
                            report.is_applied ? "" : "would be ", name_of(*report.first_ledger));
     }
     if (report.adopted) {
         const std::string after =
-            fmt::format("after round {}, sequence {}", report.last_round.value, report.last_sequence.value);
-        if (!report.is_applied) return fmt::format("would be adopted: a new ledger would continue {}", after);
-        return fmt::format("adopted: a new ledger continues {}; the old one is in {}, which you can delete", after,
+            std::format("after round {}, sequence {}", report.last_round.value, report.last_sequence.value);
+        if (!report.is_applied) return std::format("would be adopted: a new ledger would continue {}", after);
+        return std::format("adopted: a new ledger continues {}; the old one is in {}, which you can delete", after,
                            (options.folder / *report.old_ledger).string());
     }
 
-    if (report.is_migrated) return fmt::format("the ledger continues after sequence {}", report.last_sequence.value);
+    if (report.is_migrated) return std::format("the ledger continues after sequence {}", report.last_sequence.value);
     if (!report.needs_rewrite() && report.repaired_records.empty()) return "nothing to do";
     return report.is_applied ? "repaired" : "can be repaired";
 }
@@ -164,7 +165,7 @@ std::vector<std::string> describe(const RepairReport& report, const RepairOption
     if (report.is_migrated && report.is_applied)
         lines.emplace_back("migrated from format 8; start a new backup, and keep the old one");
     for (const auto round : report.repaired_records)
-        lines.push_back(fmt::format("the damaged journal record of round {} {} rebuilt from the output", round.value,
+        lines.push_back(std::format("the damaged journal record of round {} {} rebuilt from the output", round.value,
                                     report.is_applied ? "was" : "would be"));
     for (const auto& finding : report.findings) lines.push_back(line_of(finding, report, options));
     if (report.adopted && report.is_applied && !report.first_ledger) {
@@ -177,7 +178,7 @@ std::vector<std::string> describe(const RepairReport& report, const RepairOption
         lines.emplace_back("existing backups can no longer be updated: keep them, and back up into a new folder");
     }
     for (const auto& name : report.archives_put_aside) {
-        lines.push_back(fmt::format("rewrote a damaged file; the original is kept as {}", name));
+        lines.push_back(std::format("rewrote a damaged file; the original is kept as {}", name));
     }
     for (const auto& copy : report.saved_text) lines.push_back("the text that was replaced is saved in " + copy);
     if (report.rebuilt) describe_rebuild(report, options, lines);
@@ -188,7 +189,7 @@ std::vector<std::string> describe(const RepairReport& report, const RepairOption
     }
     if (report.is_format_unknown) {
         lines.push_back(
-            fmt::format("cannot tell the output format from the text, so the new ledger {} the default, {}{}",
+            std::format("cannot tell the output format from the text, so the new ledger {} the default, {}{}",
                         report.is_applied ? "uses" : "would use", name_of(default_format),
                         report.is_applied ? "" : "; set ANEL_FORMAT to choose"));
     }

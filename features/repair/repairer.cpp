@@ -1,7 +1,5 @@
 #include "features/repair/repairer.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <map>
 

@@ -1,6 +1,7 @@
 #include "features/repair/surviving_keys.hpp"
 
 #include <algorithm>
+#include <format>
 #include <map>
 #include <set>
 
@@ -21,7 +22,7 @@ Result<Sequence> last_deleted(const Folders& old, const OutputReader& output) {
     const Sequence unlisted{contents ? (*contents)->first.value - 1 : 0};
     const auto& manifest = output.manifest();
     for (auto number = oldest.number; number > 1 && !manifest.is_trimmed(number); --number) {
-        if (old.data.find(fmt::format("{}{}", index_name(number - 1), last_ending)))
+        if (old.data.find(std::format("{}{}", index_name(number - 1), last_ending)))
             return std::max(unlisted, manifest.file(number).base_sequence);
     }
     return unlisted;

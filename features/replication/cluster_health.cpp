@@ -1,10 +1,10 @@
 #include "features/replication/cluster_health.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
+#include <format>
 #include <utility>
+
+#include "common/text/concat.hpp"
 
 namespace anel {
 namespace {
@@ -122,8 +122,8 @@ std::vector<std::string> ClusterHealth::server_errors() const {
 std::string ClusterHealth::slow_leader_text() const {
     if (log_.last.leader.empty()) return "the NATS server is slow to store rounds. Check its disk and the network";
     if (!reaches_quorum())
-        return fmt::format("the NATS servers are slow or unavailable. Their last leader was {}", log_.last.leader);
-    return fmt::format(
+        return std::format("the NATS servers are slow or unavailable. Their last leader was {}", log_.last.leader);
+    return std::format(
         "the NATS leader, {}, is slow to store rounds. Check the servers' disks and the network. If only the leader is "
         "slow, run nats stream cluster step-down {}",
         log_.last.leader, log_.last.stream);
@@ -139,13 +139,13 @@ std::vector<std::string> ClusterHealth::silent_servers() const {
 
 std::string ClusterHealth::quorum_warning() const {
     const auto silent = silent_servers();
-    const auto leader = log_.last.leader.empty() ? "" : fmt::format(" (the last one was {})", log_.last.leader);
-    return fmt::format(
+    const auto leader = log_.last.leader.empty() ? "" : std::format(" (the last one was {})", log_.last.leader);
+    return std::format(
         "this node cannot find a working leader among the servers of ANEL_LEDGER{}{}", leader,
         silent.empty()
             ? ": if this lasts longer than a leader election, check the servers' disks and the network between them"
-            : fmt::format(", and cannot reach {}: start any server that is down, and check the network",
-                          fmt::join(silent, ", ")));
+            : std::format(", and cannot reach {}: start any server that is down, and check the network",
+                          join(silent, ", ")));
 }
 
 std::string_view ClusterHealth::state_of(const Stream& stream, const LogReplicas::Replica& replica) const {
@@ -161,11 +161,11 @@ std::string_view ClusterHealth::state_of(const Stream& stream, const LogReplicas
 
 void ClusterHealth::add_copy_warnings(const Stream& stream, std::string_view name,
                                       std::vector<std::string>& lines) const {
-    const auto count = fmt::format("only {} of {} replicas of {} are up to date, so do not stop another server",
+    const auto count = std::format("only {} of {} replicas of {} are up to date, so do not stop another server",
                                    stream.copies(), stream.last.wanted, name);
     for (const auto& replica : stream.last.replicas) {
         if (stream.is_out_of_sync(replica.server))
-            lines.push_back(fmt::format("{}. The server {} is {}", count, replica.server, state_of(stream, replica)));
+            lines.push_back(std::format("{}. The server {} is {}", count, replica.server, state_of(stream, replica)));
     }
     if (stream.lacks_server())
         lines.push_back(count + ". A server was removed from the cluster: add one that has free space for the log");
@@ -179,7 +179,7 @@ void ClusterHealth::add_failover_warnings(std::vector<std::string>& lines) const
             "server that is down, and check the servers' disks");
     if (has_fewer_key_replicas()) {
         lines.push_back(
-            fmt::format("the key stream has fewer replicas than the log, and the ring needs both: run nats stream edit "
+            std::format("the key stream has fewer replicas than the log, and the ring needs both: run nats stream edit "
                         "{} --replicas {}",
                         keys_.last.stream, copies_wanted()));
     }
@@ -197,18 +197,18 @@ void ClusterHealth::add_node_warnings(std::vector<std::string>& lines) const {
         "machine can also cause this warning";
     for (const auto node : unreached()) {
         lines.push_back(
-            fmt::format("node {} is running, but cannot be reached at {}, its advertised address. On its machine, {}",
+            std::format("node {} is running, but cannot be reached at {}, its advertised address. On its machine, {}",
                         node.value, outsiders_.at(node).address, hint));
     }
     if (std::ranges::any_of(outsiders_, [](const auto& one) { return !one.second.reaches_us; })) {
         lines.push_back(
-            fmt::format("other nodes cannot reach this one at {}, its advertised address. On this machine, {}",
+            std::format("other nodes cannot reach this one at {}, its advertised address. On this machine, {}",
                         own_address_, hint));
     }
     for (const auto& [node, polls] : polls_unheard_) {
         if (polls < polls_before_warning) continue;
         lines.push_back(
-            fmt::format("this node receives no heartbeats from node {} through the NATS servers. If that node is "
+            std::format("this node receives no heartbeats from node {} through the NATS servers. If that node is "
                         "running, check its connection to them, and that each server has a route to every other one",
                         node.value));
     }

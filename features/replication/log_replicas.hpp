@@ -2,11 +2,10 @@
 // missing one.
 #pragma once
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <format>
 #include <functional>
 #include <optional>
 #include <string>
@@ -48,14 +47,14 @@ struct ServerHealth {
     /// Says why a node cannot fail over to this server, and what to do.
     [[nodiscard]] std::string login_warning() const {
         if (answers) return refusal;
-        return fmt::format(
+        return std::format(
             "the server at {} does not answer: start it, or check the network. If it has been replaced, "
             "update ANEL_LEDGER and restart the node",
             address);
     }
     /// Quotes `error`, and says what to do.
     [[nodiscard]] std::string warning() const {
-        return fmt::format(
+        return std::format(
             "the server {} is running, but its /healthz reports \"{}\". If its log shows a disk error, free some space "
             "or fix the disk, and restart that server",
             name, error);

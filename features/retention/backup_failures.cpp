@@ -1,9 +1,9 @@
 #include "features/retention/backup_failures.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <algorithm>
+#include <format>
 
 #include "common/files/io/durable_file.hpp"
 #include "common/hash/crc32c.hpp"
@@ -25,7 +25,7 @@ Result<std::vector<std::string>> names_of_failures(const Folders& folders) {
     return names;
 }
 
-std::string path_in_ledger(const std::string& name) { return fmt::format("{}/{}", failures_folder, name); }
+std::string path_in_ledger(const std::string& name) { return std::format("{}/{}", failures_folder, name); }
 
 bool is_hold_of(const ReaderName& reader, const std::string& name) {
     return reader.is_hold() && reader.name.starts_with(name);
@@ -33,12 +33,12 @@ bool is_hold_of(const ReaderName& reader, const std::string& name) {
 
 }  // namespace
 
-std::string name_for_target(std::string_view target) { return fmt::format("backup-{:08x}", crc32c(as_bytes(target))); }
+std::string name_for_target(std::string_view target) { return std::format("backup-{:08x}", crc32c(as_bytes(target))); }
 
 Result<void> record_backup_failure(const Folders& folders, std::string_view target, std::string_view cause) {
     const auto folder = ANEL_TRY(make_folder(folders, folders.anel, failures_folder));
     auto file = ANEL_TRY(NewFile::create(folder, {.kind = "failure"}));
-    ANEL_TRY(file.append({as_bytes(fmt::format("the last update of the backup in {} failed: {}", target, cause))}));
+    ANEL_TRY(file.append({as_bytes(std::format("the last update of the backup in {} failed: {}", target, cause))}));
     return file.replace(name_for_target(target));
 }
 
@@ -63,8 +63,8 @@ Result<std::vector<std::string>> list_backup_failures(const Folders& folders) {
         text.resize(ANEL_TRY(file.read(text, 0)));
         const auto hold = std::ranges::find_if(readers, [&](const auto& one) { return is_hold_of(one, name); });
         const auto command = hold != readers.end()
-                                 ? fmt::format("anel reader remove {} {}", hold->name, folders.path.string())
-                                 : fmt::format("rm {}", (folders.path / failures_path / name).string());
+                                 ? std::format("anel reader remove {} {}", hold->name, folders.path.string())
+                                 : std::format("rm {}", (folders.path / failures_path / name).string());
         auto& warning = warnings.emplace_back();
         append_escaped(warning, as_text(text));
         warning += ". If you have given that backup up, run " + command;

@@ -1,10 +1,10 @@
 #include "features/retention/compress.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/io/durable_file.hpp"
@@ -88,7 +88,7 @@ private:
         // deletes its output path when interrupted, which would delete our archive.
         auto reader = ANEL_TRY(ArchiveReader::open(other, bytes_));
         if (!ANEL_TRY(reader.is_complete(other))) {
-            return modified_externally(fmt::format("{} already exists, but is incomplete", path_of(archive_name_)),
+            return modified_externally(std::format("{} already exists, but is incomplete", path_of(archive_name_)),
                                        "remove it");
         }
         if (!has_loss_before(gaps_, end_.offset, bytes_)) return {};
@@ -101,13 +101,13 @@ private:
         const auto plain = crc_of([&](auto into, auto at) { return plain_.read(into, at); });
         if (archived && plain && *archived == *plain) return {};
         return modified_externally(
-            fmt::format("{} may have text that {} has lost", path_of(archive_name_), plain_name_),
+            std::format("{} may have text that {} has lost", path_of(archive_name_), plain_name_),
             "move the archive to another folder");
     }
 
     Result<void> write_archive() {
         if (const auto size = ANEL_TRY(plain_.status()).bytes; size != bytes_) {
-            return is_damaged(fmt::format("it has {}, but the ring wrote {}", plural(size, "byte"), bytes_));
+            return is_damaged(std::format("it has {}, but the ring wrote {}", plural(size, "byte"), bytes_));
         }
         ArchiveEncoder encoder;
         Bytes part;
@@ -208,7 +208,7 @@ private:
 
     [[nodiscard]] std::string path_of(const std::string& name) const { return (folders_.path / name).string(); }
     [[nodiscard]] std::unexpected<Error> is_damaged(std::string_view how) const {
-        return modified_externally(fmt::format("{}; run anel verify {} for details", how, folders_.path.string()));
+        return modified_externally(std::format("{}; run anel verify {} for details", how, folders_.path.string()));
     }
 
     const Folders& folders_;
@@ -275,7 +275,7 @@ Result<CompressReport> compress_rotated(const KnownLedger& known, Backoff& backo
         const auto now = env().now();
         backoff[number] = now + std::max<Env::Time::duration>(backoff_min, (now - begun) * backoff_factor);
         report.failed[number] = {done.error().code,
-                                 fmt::format("{} is not compressed: {}", rotated_name(number), done.error().message())};
+                                 std::format("{} is not compressed: {}", rotated_name(number), done.error().message())};
     }
     return report;
 }

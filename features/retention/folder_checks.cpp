@@ -1,8 +1,7 @@
 #include "features/retention/folder_checks.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <utility>
 
 #include "features/reading/folder_reader.hpp"
@@ -29,7 +28,7 @@ void FolderChecks::run(const std::vector<ReaderName>& readers, Sequence damaged)
         behind_.emplace(reader.name, reader.committed_to);
         if (!before.contains({reader.name, reader.committed_to})) continue;
         warnings_.push_back(
-            fmt::format("the reader {} has stopped or is slow, so messages after {} are not signed yet: restart anel "
+            std::format("the reader {} has stopped or is slow, so messages after {} are not signed yet: restart anel "
                         "sign. If you sign rarely on purpose, remove this reader and choose a name that does not begin "
                         "with 'signer', which turns off this warning",
                         reader.name, reader.committed_to.value));

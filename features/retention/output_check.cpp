@@ -1,6 +1,6 @@
 #include "features/retention/output_check.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "features/reading/round_lookup.hpp"
 #include "ring/ledger/check_start.hpp"
@@ -52,7 +52,7 @@ Result<std::string> OutputCheck::find_fault() {
         changed_ = ANEL_TRY(first_changed(rounds, first, last));
     }
     if (!changed_) return std::string{};
-    return fmt::format("another program has changed or truncated {} at sequence {}: run anel verify {}",
+    return std::format("another program has changed or truncated {} at sequence {}: run anel verify {}",
                        output.name_of(rounds.file_of(changed_->round)), changed_->first.value, ledger_.folder.string());
 }
 

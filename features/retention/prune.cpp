@@ -1,10 +1,10 @@
 #include "features/retention/prune.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <flat_map>
+#include <format>
 #include <map>
 #include <ranges>
 
@@ -22,7 +22,7 @@
 namespace anel {
 namespace {
 
-std::string permission_text(std::uint64_t file, std::uint64_t limit) { return fmt::format("{} {}\n", file, limit); }
+std::string permission_text(std::uint64_t file, std::uint64_t limit) { return std::format("{} {}\n", file, limit); }
 
 class Pruner {
 public:
@@ -290,19 +290,19 @@ std::optional<ReaderName> slowest_before(const std::vector<ReaderName>& readers,
 
 std::string PruneReport::held_text() const {
     if (slowest->is_hold()) {
-        return fmt::format(
+        return std::format(
             "the backup in {} does not have all of {} yet, so that file and all later ones are kept: update it with "
             "anel backup --update, or give it up with anel reader remove {}",
             slowest->backup, rotated_name(oldest), slowest->name);
     }
-    return fmt::format(
+    return std::format(
         "the reader {0} has not read {1} yet, so that file and all later ones are kept: let the reader catch up, or "
         "run anel reader remove {0}",
         slowest->name, rotated_name(oldest));
 }
 
 std::string PruneReport::oversized_text(std::uint64_t limit) const {
-    return fmt::format(
+    return std::format(
         "{} exceeds the retention limit, but predates it and contains recent messages, so it is kept until newer files "
         "reach the limit. To remove it now, run anel prune --retention-bytes {}",
         rotated_name(oldest), limit);

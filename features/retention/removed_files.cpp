@@ -1,7 +1,8 @@
 #include "features/retention/removed_files.hpp"
 
-#include <fmt/format.h>
 #include <sys/inotify.h>
+
+#include <format>
 
 #include "ring/ledger/output/output_file.hpp"
 
@@ -14,7 +15,7 @@ Result<bool> RemovedFiles::remove(const Folder& folder, const std::string& name)
     int watch = -1;
     if (status && status->link_count == 1) {
         if (!watch_) watch_.emplace();
-        watch = ::inotify_add_watch(watch_->descriptor(), fmt::format("{}/{}", folder.stable_path(), name).c_str(),
+        watch = ::inotify_add_watch(watch_->descriptor(), std::format("{}/{}", folder.stable_path(), name).c_str(),
                                     IN_DELETE_SELF | IN_DONT_FOLLOW);
     }
     auto result = folder.remove(name);

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <format>
 #include <functional>
 #include <utility>
 
@@ -129,12 +130,12 @@ Result<void> RetentionThread::inspect(ScanResult& result) {
     std::ranges::copy(checks_.warnings(), std::back_inserter(result.warnings));
     if (const auto missing = inventory_.find_missing(folders); missing != 0) {
         result.warnings.push_back(
-            fmt::format("{} is missing, although older and newer files exist: run anel repair {} --from BACKUP",
+            std::format("{} is missing, although older and newer files exist: run anel repair {} --from BACKUP",
                         rotated_name(missing), ledger_.folder.string()));
     }
     if (const auto missing = inventory_.find_missing_oldest(folders); missing != 0)
         result.warnings.push_back(
-            fmt::format("{}{}: {}", rotated_name(missing), missing_oldest, missing_oldest_hint(ledger_.folder)));
+            std::format("{}{}: {}", rotated_name(missing), missing_oldest, missing_oldest_hint(ledger_.folder)));
     if (result.upload_age && folders.anel.find("offsite-damaged"))
         result.warnings.emplace_back(
             "the off-site repository has failed its check, so it may not be restorable: run restic check");
@@ -145,13 +146,13 @@ Result<void> RetentionThread::inspect(ScanResult& result) {
     const auto held = removed_.bytes_held(Clock::now() - closed_within);
     if (settings_.retention.bytes != 0 && held > settings_.retention.bytes / 2) {
         result.warnings.push_back(
-            fmt::format("a program is holding deleted files of {} open, and they use more than half of the retention "
+            std::format("a program is holding deleted files of {} open, and they use more than half of the retention "
                         "limit: find the "
                         "program with lsof +L1, and stop it",
                         ledger_.folder.string()));
     }
     if (result.disk.is_low()) {
-        result.warnings.push_back(fmt::format(
+        result.warnings.push_back(std::format(
             "the disk of {} has less than {} MiB left: free some space, or limit the output with anel settings",
             ledger_.folder.string(), (result.disk.reserve() + (1U << 20U) - 1) >> 20U));
     }

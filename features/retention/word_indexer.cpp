@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <utility>
 
 #include "common/files/io/bytes.hpp"
@@ -64,7 +65,7 @@ bool WordIndexer::check(FolderReader& reader, const Folders& folders, std::uint6
     const auto indexed = index_one(reader, file, should_continue);
     if (indexed && *indexed) done_[file] = version();
     if (!indexed && indexed.error().fault != ReadFault::shutting_down && status_of_name(archive_name(file))) {
-        back_off(file, fmt::format("{} has no word index, so searches read all of it: {}", archive_name(file),
+        back_off(file, std::format("{} has no word index, so searches read all of it: {}", archive_name(file),
                                    indexed.error().text));
     }
     return indexed.value_or(false);

@@ -1,11 +1,11 @@
 #include "features/search/search_text.hpp"
 
-#include <fmt/format.h>
 #include <langinfo.h>
 
 #include <array>
 #include <clocale>
 #include <cwctype>
+#include <format>
 
 #include "common/text/escape.hpp"
 #include "common/text/text_scan.hpp"
@@ -147,7 +147,7 @@ std::vector<std::string> case_variants(std::string_view character) {
 
 std::string first_json_escape(std::string_view character) {
     const std::wint_t point = code_point_of(character);
-    return fmt::format("\\u{:04x}", point < 0x10000 ? point : 0xd800 + ((point - 0x10000) >> 10U));
+    return std::format("\\u{:04x}", point < 0x10000 ? point : 0xd800 + ((point - 0x10000) >> 10U));
 }
 
 bool has_utf8_locale() { return users_locale() != nullptr; }

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <format>
 
 #include "common/base/random_number.hpp"
 #include "common/files/io/bytes.hpp"
@@ -206,7 +207,7 @@ void WordQuery::require_one_client(std::span<const std::string> globs) {
     }
 }
 
-std::string word_index_name(std::uint64_t file) { return fmt::format("{}/{}/{}", ledger_folder, words_folder, file); }
+std::string word_index_name(std::uint64_t file) { return std::format("{}/{}/{}", ledger_folder, words_folder, file); }
 
 std::optional<std::vector<WordBlock>> read_word_index(FolderReader& reader, std::uint64_t file,
                                                       const WordQuery& query) {

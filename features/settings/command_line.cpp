@@ -1,6 +1,6 @@
 #include "features/settings/command_line.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/base/try.hpp"
 #include "common/cli/arguments.hpp"
@@ -48,7 +48,7 @@ Result<CommandLine> read_command_line(const std::vector<std::string>& arguments,
         const auto store = [&flags, &setting](const std::string& value) { flags[setting.name] = value; };
         options.push_back({.name = flag_of(setting.name),
                            .destination = store,
-                           .help = fmt::format("{} ({})", setting.help, setting.environment),
+                           .help = std::format("{} ({})", setting.help, setting.environment),
                            .heading = setting.scope == Setting::Scope::node ? "Settings" : "Settings of a new ledger",
                            .values = setting.allowed});
     }
@@ -57,10 +57,10 @@ Result<CommandLine> read_command_line(const std::vector<std::string>& arguments,
         // The error may quote a mistyped flag whose value is a URL with a password.
         auto what = request.error().message();
         if (what.find("://") != what.npos) what = hide_passwords(what);
-        return failure(ErrorCode::bad_configuration, fmt::format("{}; see aneld --help", what));
+        return failure(ErrorCode::bad_configuration, std::format("{}; see aneld --help", what));
     }
     if (*request == Request::help)
-        return CommandLine{{}, fmt::format("{}\n{}\n{}\n", description, options_help("aneld", options), footer)};
+        return CommandLine{{}, std::format("{}\n{}\n{}\n", description, options_help("aneld", options), footer)};
     if (version) return CommandLine{{}, "aneld " + version_text() + "\n"};
 
     const std::vector<Source> sources{{"flag", std::move(flags)}, {"environment", values_of(variables)}};

@@ -1,10 +1,10 @@
 #include "features/settings/ledger_settings.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
+#include <format>
 
 #include "common/base/try.hpp"
 #include "common/cli/quantity.hpp"
+#include "common/text/concat.hpp"
 
 namespace anel {
 namespace {
@@ -26,15 +26,15 @@ std::string difference_text(const Settings& node, const OutputSettings& stored) 
         if (setting.scope != Setting::Scope::ledger || !node.given.contains(setting.name)) continue;
         const auto value = setting.show(node);
         if (value == setting.show(as_stored) || value == setting.show(in_force)) continue;
-        given.push_back(fmt::format("{}={}", setting.environment, value));
+        given.push_back(std::format("{}={}", setting.environment, value));
         used.push_back(setting.show(in_force));
-        flags += fmt::format(" {} {}", flag_of(setting.name), value);
+        flags += std::format(" {} {}", flag_of(setting.name), value);
     }
     if (given.empty()) return {};
-    return fmt::format(
+    return std::format(
         "this node was given {}, but the ledger has {}, which takes precedence: remove the setting from the node, or "
         "change the ledger with anel settings {}{}",
-        fmt::join(given, ", "), fmt::join(used, ", "), node.data, flags);
+        join(given, ", "), join(used, ", "), node.data, flags);
 }
 
 }  // namespace
@@ -51,14 +51,14 @@ std::string summary_of(OutputFormat format, const OutputSettings& settings) {
     const auto [bytes, days] = settings.retention;
     const auto rotation = either(file_bytes == 0 ? "" : "at " + bytes_text(file_bytes),
                                  seconds == 0 ? "" : "every " + seconds_text(seconds));
-    const auto retention = either(bytes == 0 ? "" : bytes_text(bytes), days == 0 ? "" : fmt::format("{}d", days));
-    return fmt::format("{}, {}, {}, {}", name_of(format), rotation.empty() ? "no rotation" : "a new file " + rotation,
+    const auto retention = either(bytes == 0 ? "" : bytes_text(bytes), days == 0 ? "" : std::format("{}d", days));
+    return std::format("{}, {}, {}, {}", name_of(format), rotation.empty() ? "no rotation" : "a new file " + rotation,
                        retention.empty() ? "no retention limit" : "retention " + retention,
                        settings.compress == Compress::off ? "not compressed" : "compressed with zstd");
 }
 
 std::string change_format_hint(std::string_view folder, std::string_view wanted) {
-    return fmt::format(
+    return std::format(
         "start a ring with ANEL_FORMAT={} on a new folder, and copy the messages (as text without NUL bytes, and "
         "without their senders and times): anel read {} -z | ANEL_DATA=NEW_FOLDER anel send -z -",
         wanted, folder);
@@ -67,7 +67,7 @@ std::string change_format_hint(std::string_view folder, std::string_view wanted)
 std::vector<std::string> warnings_about(const Settings& node, const OutputSettings& stored) {
     std::vector<std::string> lines;
     if (node.given.contains("format") && node.format != node.node.format) {
-        lines.push_back(fmt::format(
+        lines.push_back(std::format(
             "this node was given ANEL_FORMAT={}, but the ledger has {}, and the format cannot be changed: "
             "remove the setting, or {}",
             name_of(node.format), name_of(node.node.format), change_format_hint(node.data, name_of(node.format))));

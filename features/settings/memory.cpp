@@ -1,9 +1,9 @@
 #include "features/settings/memory.hpp"
 
-#include <fmt/format.h>
 #include <sys/resource.h>
 
 #include <algorithm>
+#include <format>
 #include <limits>
 
 #include "common/base/descriptor_limit.hpp"
@@ -49,7 +49,7 @@ Result<void> share_memory(Settings& settings) {
         const bool is_from_cgroup = settings.is_memory_from_cgroup && !settings.given.contains("memory_bytes");
         return failure(
             ErrorCode::bad_configuration,
-            fmt::format(
+            std::format(
                 "memory_bytes = {}{} is too small for message_bytes = {} and sessions = {}; it must be at least {}MiB",
                 settings.memory_bytes, is_from_cgroup ? " (the memory limit of this container or service)" : "",
                 client.message_bytes, node.sessions, (least / 7 * 8 >> 20U) + 1));
@@ -77,7 +77,7 @@ Result<std::size_t> connections_that_fit() {
     if (files.rlim_cur == RLIM_INFINITY) return std::numeric_limits<std::size_t>::max();
     if (files.rlim_cur < own_files + connections_least) {
         return failure(ErrorCode::bad_configuration,
-                       fmt::format("this process is limited to {} open files, but a node needs at least {} (ulimit "
+                       std::format("this process is limited to {} open files, but a node needs at least {} (ulimit "
                                    "-n, or LimitNOFILE of the service)",
                                    files.rlim_cur, own_files + connections_least));
     }

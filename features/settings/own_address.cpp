@@ -1,7 +1,6 @@
 #include "features/settings/own_address.hpp"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <string_view>
 
 #include "features/replication/engine_address.hpp"
@@ -40,7 +39,7 @@ Result<void> check_advertise(const Settings& settings, const std::string& own_ho
     if (settings.advertise.empty() || settings.bind.empty() || listens_at(settings.bind, own_host)) return {};
     return failure(
         ErrorCode::bad_configuration,
-        fmt::format("advertise (ANEL_ADVERTISE) = {}: other nodes would connect to {}, but this node listens on {} "
+        std::format("advertise (ANEL_ADVERTISE) = {}: other nodes would connect to {}, but this node listens on {} "
                     "only; use the same address as ANEL_BIND, or unset one of the two settings",
                     settings.advertise, own_host, settings.bind));
 }

@@ -1,7 +1,7 @@
 // The table of all settings.
-#include <fmt/format.h>
 
 #include <algorithm>
+#include <format>
 
 #include "common/cli/quantity.hpp"
 #include "common/text/lines.hpp"
@@ -49,7 +49,7 @@ Setting counted(Names names, Range range, const char* unit, std::string help,
         return true;
     };
     return {
-        names.name, names.environment, fmt::format("{} from {} to {}", unit, range.least, range.most), std::move(help),
+        names.name, names.environment, std::format("{} from {} to {}", unit, range.least, range.most), std::move(help),
         set,        std::move(show)};
 }
 
@@ -100,7 +100,7 @@ Setting bytes(Names names, Range range, Field field, std::string help, string_vi
         return true;
     };
     auto allowed =
-        fmt::format("a size from {} to {}, in bytes or with a unit such as M or MB{}{}", bytes_text(range.least),
+        std::format("a size from {} to {}, in bytes or with a unit such as M or MB{}{}", bytes_text(range.least),
                     bytes_text(range.most), zero.empty() ? "" : ", or 0 for ", zero);
     const auto show = [field](const Settings& settings) { return bytes_text(field(settings)); };
     return {names.name, names.environment, std::move(allowed), std::move(help), set, show};
@@ -115,7 +115,7 @@ Setting stored(Setting setting, Setting::Scope scope = Setting::Scope::ledger) {
 template <class Value, class Field>
 Setting one_of(Names names, std::vector<std::pair<string_view, Value>> choices, Field field, std::string help) {
     std::string allowed;
-    for (const auto& [text, value] : choices) allowed += fmt::format("{}{}", allowed.empty() ? "" : " or ", text);
+    for (const auto& [text, value] : choices) allowed += std::format("{}{}", allowed.empty() ? "" : " or ", text);
     const auto set = [choices, field](Settings& settings, string_view text) {
         const auto found = std::ranges::find(choices, text, &std::pair<string_view, Value>::first);
         if (found != choices.end()) field(settings) = found->second;
@@ -181,13 +181,13 @@ bool set_link_ports(Settings& settings, string_view text) {
 
 std::string show_link_ports(const Settings& settings) {
     const auto& range = settings.link_ports;
-    return range.first == 0 ? "0" : fmt::format("{}-{}", range.first, range.last);
+    return range.first == 0 ? "0" : std::format("{}-{}", range.first, range.last);
 }
 
 }  // namespace
 
 std::string flag_of(string_view name) {
-    auto text = fmt::format("--{}", name);
+    auto text = std::format("--{}", name);
     std::replace(text.begin(), text.end(), '_', '-');
     return text;
 }

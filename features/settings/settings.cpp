@@ -1,8 +1,7 @@
 #include "features/settings/settings.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "common/base/try.hpp"
 #include "common/cli/quantity.hpp"
@@ -41,7 +40,7 @@ void compute(Settings& settings) {
 Result<void> check_period(const OutputSettings& output) {
     if (output.retention.days == 0 || output.rotation.seconds <= seconds_of_day) return {};
     return wrong(
-        fmt::format("invalid output_seconds {}: must be at most {}, because retention_days needs a new file each day",
+        std::format("invalid output_seconds {}: must be at most {}, because retention_days needs a new file each day",
                     output.rotation.seconds, seconds_of_day));
 }
 
@@ -51,7 +50,7 @@ Result<void> check_ports(const Settings& settings) {
          {std::pair{"port", settings.port}, std::pair{"cluster_port", settings.cluster_port},
           std::pair{"http_port", settings.http_port}, std::pair{"feed_port", settings.feed_port}}) {
         if (port == 0 || taken.emplace(port, name).second) continue;
-        return wrong(fmt::format("invalid {0} {1}: must be different from {2}", name, port, taken[port]));
+        return wrong(std::format("invalid {0} {1}: must be different from {2}", name, port, taken[port]));
     }
     return {};
 }
@@ -65,7 +64,7 @@ Result<Settings> resolve_settings(const std::vector<Source>& sources, Settings s
             if (value == source.values.end()) continue;
             if (!setting.set(settings, value->second)) {
                 const auto shown = setting.name == "ledger" ? hide_passwords(value->second) : value->second;
-                return wrong(fmt::format("invalid {} '{}' (from {}): must be {}{}", setting.name, shown, source.name,
+                return wrong(std::format("invalid {} '{}' (from {}): must be {}{}", setting.name, shown, source.name,
                                          setting.allowed, ambiguity_note(shown)));
             }
             settings.given.insert(setting.name);
@@ -105,7 +104,7 @@ std::string as_variables(const Settings& settings) {
     for (const auto& setting : setting_table()) {
         const auto value = setting.show(settings);
         const bool is_left_to_ledger = setting.scope != Setting::Scope::node && !settings.given.contains(setting.name);
-        text += fmt::format("# {}; {}\n{}{}={}\n", setting.help, setting.allowed,
+        text += std::format("# {}; {}\n{}{}={}\n", setting.help, setting.allowed,
                             value.empty() || is_left_to_ledger ? "#" : "", setting.environment, value);
     }
     return text;

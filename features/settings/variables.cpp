@@ -1,9 +1,9 @@
 #include "features/settings/variables.hpp"
 
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <format>
 
 #include "common/cli/edit_distance.hpp"
 #include "common/text/lines.hpp"
@@ -46,7 +46,7 @@ std::vector<std::string> unknown_variables(const Variables& variables, bool near
         };
         const auto nearest = std::ranges::min(near_only ? of_commands : known, {}, distance);
         if (near_only && distance(nearest) > 2) continue;
-        lines.push_back(fmt::format("{} is not a known variable; did you mean {}?", name, nearest));
+        lines.push_back(std::format("{} is not a known variable; did you mean {}?", name, nearest));
     }
     return lines;
 }

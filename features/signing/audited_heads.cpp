@@ -1,8 +1,7 @@
 #include "features/signing/audited_heads.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <iterator>
 #include <utility>
 
@@ -19,7 +18,7 @@ void compare_heads(const std::vector<HeadFile>& found, HeadsReport& report) {
     std::optional<Tree> tree;  // the tree of `later`
     for (auto one = found.rbegin(); one != found.rend(); ++one) {
         const auto report_roots = [&](const HeadFile& other) {
-            report.refused.push_back(fmt::format("{} and {} have different root hashes for the same {}",
+            report.refused.push_back(std::format("{} and {} have different root hashes for the same {}",
                                                  one->path.string(), other.path.string(),
                                                  plural(one->head.size, "message")));
         };
@@ -31,7 +30,7 @@ void compare_heads(const std::vector<HeadFile>& found, HeadsReport& report) {
             report_roots(*later);
         } else if (own && tree && own->contradicts(*tree)) {
             report.refused.push_back(
-                fmt::format("the signed heads {} and {} contradict each other, so they come from different histories",
+                std::format("the signed heads {} and {} contradict each other, so they come from different histories",
                             one->path.string(), later->path.string()));
         }
         if (own) {
@@ -56,7 +55,7 @@ Result<std::vector<HeadFile>> read_heads(const std::filesystem::path& heads, con
             report.refused.push_back(head.error().message());
         } else if (!found.empty() && head->origin != found.front().head.origin) {
             report.refused.push_back(
-                fmt::format("the signed heads {} and {} belong to different trees, because the signer started over",
+                std::format("the signed heads {} and {} belong to different trees, because the signer started over",
                             found.front().path.string(), path.string()));
         } else {
             found.push_back({path, std::move(*head)});
@@ -64,7 +63,7 @@ Result<std::vector<HeadFile>> read_heads(const std::filesystem::path& heads, con
     }
     std::ranges::stable_sort(found, {}, [](const HeadFile& file) { return file.head.size; });
     compare_heads(found, report);
-    if (paths.empty()) report.refused.push_back(fmt::format("{} contains no signed heads", heads.string()));
+    if (paths.empty()) report.refused.push_back(std::format("{} contains no signed heads", heads.string()));
     if (!found.empty()) report.newest = found.back().head;
     report.heads = found.size();
     return found;

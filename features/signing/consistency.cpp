@@ -1,8 +1,7 @@
 #include "features/signing/consistency.hpp"
 
-#include <fmt/format.h>
-
 #include <bit>
+#include <format>
 
 #include "common/base/assert.hpp"
 #include "common/base/try.hpp"
@@ -38,7 +37,7 @@ bool ConsistencyProof::holds_for(const Head& old) const {
 }
 
 std::string ConsistencyProof::text() const {
-    return fmt::format("old {}\n{}\n{}", old_size, hash_lines(path), head.note);
+    return std::format("old {}\n{}\n{}", old_size, hash_lines(path), head.note);
 }
 
 ConsistencyProof consistency_before(const Proof& first_new) {
@@ -70,7 +69,7 @@ Result<ConsistencyProof> open_consistency(std::string_view text, const Head& old
     if (proof.old_size != old.size) {
         return failure(
             ErrorCode::malformed,
-            fmt::format(
+            std::format(
                 "the proof and the --from file do not belong together: the proof expects {}, but the file has {}",
                 plural(proof.old_size, "message"), old.size));
     }

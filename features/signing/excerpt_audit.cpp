@@ -1,8 +1,7 @@
 #include "features/signing/excerpt_audit.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <optional>
 #include <span>
 #include <utility>
@@ -37,7 +36,7 @@ public:
         if (judged_ < last) {
             report_.differing.push_back(
                 {judged_.next(), last,
-                 fmt::format("cannot be checked without a signed head that ends at sequence {}", last.value), true});
+                 std::format("cannot be checked without a signed head that ends at sequence {}", last.value), true});
         }
         if (last.value != 0 && last < report_.newest->last())
             report_.unvouched.push_back({last.next(), report_.newest->last(), not_included});
@@ -56,7 +55,7 @@ private:
                 take(*message);
             } else if (!std::exchange(has_stray, true)) {
                 report_.strays.push_back(
-                    fmt::format("{} has an invalid or out-of-order line after sequence {}", name, excerpt_.last.value));
+                    std::format("{} has an invalid or out-of-order line after sequence {}", name, excerpt_.last.value));
             }
         }
     }
@@ -98,7 +97,7 @@ private:
         const SequenceRange gap{
             .first = {},
             .last = {},
-            .why = fmt::format("the files lack {}", sequences_text(excerpt_.last.next(), {next.value - 1})),
+            .why = std::format("the files lack {}", sequences_text(excerpt_.last.next(), {next.value - 1})),
             .is_unknown = may_have_missed_};
         while (!heads_.empty() && heads_.front().head.last() < next) {
             fault_ = gap;
@@ -168,7 +167,7 @@ void connect_heads(const std::vector<HeadFile>& heads, const PublicKey& key, Exc
         const auto proof = open_consistency(text, older.head, key);
         if (proof && proof->head.size == newer.head.size && proof->head.root == newer.head.root) continue;
         report.heads.unchecked.push_back(
-            fmt::format("{} ends outside this excerpt, and no valid proof connects them: ask the log's owner to run "
+            std::format("{} ends outside this excerpt, and no valid proof connects them: ask the log's owner to run "
                         "anel prove FOLDER --heads HEADS --from {} --to {}, and save the output as {}",
                         file.path.string(), older.path.string(), newer.path.string(), path));
     }
@@ -178,7 +177,7 @@ void connect_heads(const std::vector<HeadFile>& heads, const PublicKey& key, Exc
 
 std::string ExcerptReport::contents() const {
     if (first.value == 0) return plural(files, "file");
-    return fmt::format("{}, {}, from {} to {}", plural(files, "file"), sequences_text(first, last), utc_text(first_us),
+    return std::format("{}, {}, from {} to {}", plural(files, "file"), sequences_text(first, last), utc_text(first_us),
                        utc_text(last_us));
 }
 

@@ -1,8 +1,7 @@
 #include "features/signing/head.hpp"
 
-#include <fmt/format.h>
-
 #include <cstring>
+#include <format>
 
 #include "common/base/try.hpp"
 #include "common/text/lines.hpp"
@@ -14,13 +13,13 @@ namespace {
 constexpr std::uint64_t head_number_max = std::uint64_t{1} << 62U;
 
 std::string head_text(const Head& head) {
-    return fmt::format("{}\n{}\n{}", head.origin.text(), head.size, hash_lines({head.root}));
+    return std::format("{}\n{}\n{}", head.origin.text(), head.size, hash_lines({head.root}));
 }
 
 }  // namespace
 
 std::string Origin::text() const {
-    return fmt::format("anel/{:016x}/{:016x}/from/{}", ledger.value, tree, first.value);
+    return std::format("anel/{:016x}/{:016x}/from/{}", ledger.value, tree, first.value);
 }
 
 std::optional<Tree> Head::tree_with(std::vector<Hash> frontier) const {

@@ -1,7 +1,6 @@
 #include "features/signing/head_list.hpp"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <iterator>
 
 #include "features/signing/heads_folder.hpp"
@@ -31,7 +30,7 @@ Result<std::optional<Head>> HeadList::covering(Sequence wanted) const {
     if (wanted > head.last()) return std::nullopt;
     if (wanted >= head.origin.first) return head;
     return failure(ErrorCode::malformed,
-                   fmt::format("sequence {} was never signed: the signatures in {} start at sequence {}", wanted.value,
+                   std::format("sequence {} was never signed: the signatures in {} start at sequence {}", wanted.value,
                                folder_.string(), head.origin.first.value));
 }
 

@@ -1,9 +1,8 @@
 #include "features/signing/heads_audit.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <functional>
 
 #include "common/files/io/env.hpp"
@@ -63,7 +62,7 @@ private:
     void report_cut() {
         report_.differing.push_back(
             {std::min(judged_, bounds_.end).next(), newest().last(),
-             fmt::format("truncated: the ledger ends at sequence {}, but is signed up to {}{}{}", bounds_.end.value,
+             std::format("truncated: the ledger ends at sequence {}, but is signed up to {}{}{}", bounds_.end.value,
                          newest().last().value,
                          bounds_.is_replica ? "; this is one machine's copy, and others may have more" : "",
                          other_ledger_hint())});
@@ -106,7 +105,7 @@ private:
             at = ANEL_TRY(take(batch, head.last()));
         }
         if (tree_->root() == head.root) return {};
-        return differs(fmt::format("a message was changed, removed or inserted{}", other_ledger_hint()));
+        return differs(std::format("a message was changed, removed or inserted{}", other_ledger_hint()));
     }
 
     /// Fails with `unreadable` if the reader could not get at the text, which says nothing about the text itself.
@@ -147,7 +146,7 @@ private:
         const bool is_jsonl = round.text.starts_with('{');
         report_.has_unsigned_times = report_.has_unsigned_times || !is_jsonl;
         const auto time = is_jsonl ? utc_text(round.wall_us) : "";
-        const auto stamp = is_jsonl ? fmt::format(R"("round":{},"time":"{}")", round.round.value, time) : "";
+        const auto stamp = is_jsonl ? std::format(R"("round":{},"time":"{}")", round.round.value, time) : "";
         bool agrees = true;
         ANEL_TRY(for_each_message(
             round,
@@ -158,7 +157,7 @@ private:
             },
             Erased::keep));
         if (agrees) return {};
-        return differs(fmt::format(
+        return differs(std::format(
             "the ledger places sequence {} in round {} at {}, but its line in the output has a different round or time",
             round.first.value, round.round.value, time));
     }
@@ -171,7 +170,7 @@ private:
         const std::uint64_t at = accounted_.value_or(offset);
         if (at > offset || !ANEL_TRY(is_filler(at, offset))) {
             return differs(
-                fmt::format("the output has unsigned text before sequence {}, at or after byte {}", first.value, at));
+                std::format("the output has unsigned text before sequence {}, at or after byte {}", first.value, at));
         }
         if (ANEL_TRY(bytes_at(offset, text_.size())) != text_) {
             return differs("these messages are in the journal, but their text in the output is different or missing");
@@ -280,7 +279,7 @@ bool HeadsReport::is_inconclusive() const {
 }
 
 std::string needs_frontier_text(Sequence last) {
-    return fmt::format("cannot be checked without {:020}{} and its {}; restore these files", last.value, head_extension,
+    return std::format("cannot be checked without {:020}{} and its {}; restore these files", last.value, head_extension,
                        frontier_extension);
 }
 
@@ -296,7 +295,7 @@ Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::
         const bool has_no_ledger = report.error().fault == ReadFault::no_ledger;
         of_heads.differing.push_back(
             {of_heads.newest->origin.first, of_heads.newest->last(),
-             fmt::format("cannot be checked: {}{}", report.error().text,
+             std::format("cannot be checked: {}{}", report.error().text,
                          has_no_ledger
                              ? "; an audit needs the whole folder, with .anel, or an excerpt from anel export --heads"
                              : ""),
@@ -306,7 +305,7 @@ Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::
     const auto strays = find_stray_text(folder, reader);
     report->strays = strays ? *strays : std::vector<std::string>{strays.error().text};
     if (const auto round = strays ? ANEL_TRY(reader.first_round_out_of_order()) : std::nullopt) {
-        report->strays.push_back(fmt::format(
+        report->strays.push_back(std::format(
             "round {} is out of order in .anel, so a search by time may skip signed messages", round->value));
     }
     return std::move(*report);
@@ -317,27 +316,27 @@ std::vector<std::string> describe(const HeadsReport& report) {
     std::vector<std::string> lines;
     const auto list = [&](const char* label, const auto& all, const auto& text_of) {
         for (std::size_t at = 0; at < std::min(all.size(), lines_max); ++at) {
-            lines.push_back(fmt::format("{}: {}", label, std::invoke(text_of, all[at])));
+            lines.push_back(std::format("{}: {}", label, std::invoke(text_of, all[at])));
         }
-        if (all.size() > lines_max) lines.push_back(fmt::format("{}: {} more", label, all.size() - lines_max));
+        if (all.size() > lines_max) lines.push_back(std::format("{}: {} more", label, all.size() - lines_max));
     };
     if (report.newest) {
-        lines.push_back(fmt::format("heads: {} for tree {}, signed up to sequence {}", report.heads,
+        lines.push_back(std::format("heads: {} for tree {}, signed up to sequence {}", report.heads,
                                     report.newest->origin.text(), report.newest->last().value));
     }
     list("as signed", report.vouched, &SequenceRange::text);
     list("not verified", report.unvouched, &SequenceRange::text);
     list("erased", report.erasures, [](const RecordedErasure& one) {
-        return fmt::format("{}, as recorded in sequence {}", one.sequences.text(), one.record.value);
+        return std::format("{}, as recorded in sequence {}", one.sequences.text(), one.record.value);
     });
     if (!report.unrecorded.empty())
         lines.push_back((report.allows_unrecorded ? "not verified: " : "NOT AS SIGNED: ") + unrecorded_text(report));
     if (report.bytes_before > 0) {
         lines.push_back(
-            fmt::format("not verified: {} of text before the first message", plural(report.bytes_before, "byte")));
+            std::format("not verified: {} of text before the first message", plural(report.bytes_before, "byte")));
     }
     if (report.bytes_after > 0) {
-        lines.push_back(fmt::format("not verified: {} of text after sequence {}", plural(report.bytes_after, "byte"),
+        lines.push_back(std::format("not verified: {} of text after sequence {}", plural(report.bytes_after, "byte"),
                                     report.newest->last().value));
     }
     if (report.has_unsigned_times) {

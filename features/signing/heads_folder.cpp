@@ -1,9 +1,9 @@
 #include "features/signing/heads_folder.hpp"
 
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <format>
 
 #include "common/files/io/folder.hpp"
 #include "common/files/users/privilege.hpp"
@@ -13,7 +13,7 @@ namespace anel::signing {
 namespace {
 
 std::unexpected<Error> bad_file(const std::filesystem::path& path, std::string_view why) {
-    return failure(ErrorCode::bad_configuration, fmt::format("{}: {}", path.string(), why));
+    return failure(ErrorCode::bad_configuration, std::format("{}: {}", path.string(), why));
 }
 
 Result<void> add_heads(const Folder& folder, const std::filesystem::path& path,
@@ -63,14 +63,14 @@ Result<std::vector<std::filesystem::path>> list_heads(const std::filesystem::pat
 std::optional<Sequence> last_by_name(const std::filesystem::path& path) {
     const auto stem = path.stem().string();
     const auto last = parse_number(stem);
-    if (!last || path.extension() != head_extension || stem != fmt::format("{:020}", *last)) return std::nullopt;
+    if (!last || path.extension() != head_extension || stem != std::format("{:020}", *last)) return std::nullopt;
     return Sequence{*last};
 }
 
 Result<Head> read_head(const std::filesystem::path& path, const PublicKey* key) {
     const auto note = ANEL_TRY(read_plain(path));
     auto head = key != nullptr ? open_head(note, *key) : parse_unchecked_head(note);
-    if (!head) head.error().cause = fmt::format("{}: {}", path.string(), head.error().cause);
+    if (!head) head.error().cause = std::format("{}: {}", path.string(), head.error().cause);
     return head;
 }
 

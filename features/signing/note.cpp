@@ -1,11 +1,10 @@
 #include "features/signing/note.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <openssl/evp.h>
 #include <openssl/rand.h>
 
 #include <algorithm>
+#include <format>
 #include <memory>
 #include <span>
 
@@ -105,7 +104,8 @@ std::optional<PublicKey> PublicKey::parse(std::string_view text) {
 std::string PublicKey::text() const { return text_with(bytes_); }
 
 std::string PublicKey::text_with(const std::string& bytes) const {
-    return fmt::format("{}+{:02x}+{}", name_, fmt::join(std::span{octets(id_), id_.size()}, ""),
+    const auto* id = octets(id_);
+    return std::format("{}+{:02x}{:02x}{:02x}{:02x}+{}", name_, id[0], id[1], id[2], id[3],
                        to_base64(std::string{ed25519_type} + bytes));
 }
 
@@ -137,7 +137,7 @@ SigningKey::SigningKey(std::string_view name, std::string seed)
 Result<SigningKey> SigningKey::make(std::string_view name) {
     if (!is_key_name(name)) {
         return failure(ErrorCode::bad_configuration,
-                       fmt::format("invalid key name '{}': must be 1 to {} ASCII characters other than spaces and +, "
+                       std::format("invalid key name '{}': must be 1 to {} ASCII characters other than spaces and +, "
                                    "such as example.com/orders",
                                    name, key_name_bytes_max));
     }
@@ -166,7 +166,7 @@ std::string SigningKey::sign(std::string_view text) const {
         context && EVP_DigestSignInit(context.get(), nullptr, nullptr, nullptr, key.get()) == 1 &&
         EVP_DigestSign(context.get(), writable_octets(signature), &size, octets(text), text.size()) == 1;
     ANEL_ASSERT(is_done);
-    return fmt::format("{}\n{}{} {}\n", text, signature_prefix, public_.name_, to_base64(public_.id_ + signature));
+    return std::format("{}\n{}{} {}\n", text, signature_prefix, public_.name_, to_base64(public_.id_ + signature));
 }
 
 }  // namespace anel::signing

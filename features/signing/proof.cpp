@@ -1,9 +1,8 @@
 #include "features/signing/proof.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
+#include <format>
 #include <utility>
 
 #include "common/base/try.hpp"
@@ -20,7 +19,7 @@ constexpr std::string_view proof_first_line = "c2sp.org/tlog-proof@v1\n";
 bool Proof::holds() const { return root_by_path(leaf_hash(leaf), index, head.size, path) == head.root; }
 
 std::string Proof::text() const {
-    return fmt::format("{}extra {}\nindex {}\n{}\n{}", proof_first_line, to_base64(leaf), index, hash_lines(path),
+    return std::format("{}extra {}\nindex {}\n{}\n{}", proof_first_line, to_base64(leaf), index, hash_lines(path),
                        head.note);
 }
 
@@ -43,7 +42,7 @@ Result<Proof> open_proof(std::string_view text, const PublicKey& key, const Head
 }
 
 std::string_view take_proof_text(std::string_view& proofs) {
-    const auto next = proofs.find(fmt::format("\n{}", proof_first_line));
+    const auto next = proofs.find(std::format("\n{}", proof_first_line));
     const auto text = proofs.substr(0, next == proofs.npos ? next : next + 1);
     proofs.remove_prefix(text.size());
     return text;
@@ -90,12 +89,12 @@ ReadResult<Proof> Prover::finish() {
     if (finder_.size() < proof_.head.size) {
         return read_failure(
             ReadFault::damaged,
-            fmt::format("the proof needs {}, but some of these signed messages are missing from the ledger", needed));
+            std::format("the proof needs {}, but some of these signed messages are missing from the ledger", needed));
     }
     proof_.path = finder_.path();
     if (proof_.holds()) return proof_;
     return read_failure(ReadFault::damaged,
-                        fmt::format("the proof needs {}, but they have changed since they were signed", needed));
+                        std::format("the proof needs {}, but they have changed since they were signed", needed));
 }
 
 }  // namespace anel::signing

@@ -1,8 +1,7 @@
 #include "features/signing/signer.hpp"
 
-#include <fmt/format.h>
-
 #include <cstring>
+#include <format>
 #include <utility>
 
 #include "common/base/assert.hpp"
@@ -32,11 +31,11 @@ WallTime plausible_time(WallTime round_us) {
 }
 
 std::unexpected<Error> refuse_heads(const std::filesystem::path& folder, std::string_view why) {
-    return failure(ErrorCode::bad_configuration, fmt::format("--heads {}: {}", folder.string(), why));
+    return failure(ErrorCode::bad_configuration, std::format("--heads {}: {}", folder.string(), why));
 }
 
 std::string state_text(const SignerState& state, const Head& head) {
-    return fmt::format("{}{}\n{}\n{}\n{}\n{}", state_format.first_line(), to_text(state.cursor), state.wall_us,
+    return std::format("{}{}\n{}\n{}\n{}\n{}", state_format.first_line(), to_text(state.cursor), state.wall_us,
                        state.range_bytes, hash_lines(state.tree.frontier()), head.note);
 }
 
@@ -78,7 +77,7 @@ Result<void> Signer::load() {
         const auto text = ANEL_TRY(read_whole(folder_ / signer_state_name));
         auto state = parse_state(text, key_.public_key());
         if (!state) {
-            const auto why = fmt::format("{}: {}", signer_state_name, state.error().message());
+            const auto why = std::format("{}: {}", signer_state_name, state.error().message());
             return state.error().code == ErrorCode::unsupported ? refuse_heads(folder_, why) : refuse(why);
         }
         state_ = std::move(*state);
@@ -89,11 +88,11 @@ Result<void> Signer::load() {
     const auto paths = ANEL_TRY(list_heads(folder_));
     for (const auto& path : paths) {
         if (!newest_)
-            return refuse(fmt::format("the folder contains {}, but {} is missing", path.string(), signer_state_name));
+            return refuse(std::format("the folder contains {}, but {} is missing", path.string(), signer_state_name));
         auto last = last_by_name(path);
         if (!last) last = read_head(path, &key_.public_key()).transform(&Head::last).value_or(Sequence{});
         if (*last > newest_->last()) {
-            return refuse(fmt::format("{} is older than {}", signer_state_name, path.string()));
+            return refuse(std::format("{} is older than {}", signer_state_name, path.string()));
         }
     }
     if (!newest_) return {};
@@ -152,7 +151,7 @@ Result<void> Signer::end_range() {
     ANEL_TRY(locked_.add_folder(month));
     ANEL_TRY(locked_.sync());
     const auto folder = ANEL_TRY(locked_.open_folder(month));
-    const auto stem = fmt::format("{:020}", newest_->last().value);
+    const auto stem = std::format("{:020}", newest_->last().value);
     ANEL_TRY(replace_file(folder, stem + frontier_extension, hash_lines(state_.tree.frontier())));
     ANEL_TRY(replace_file(folder, stem + head_extension, newest_->note));
     state_.range_bytes = 0;

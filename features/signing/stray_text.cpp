@@ -1,10 +1,10 @@
 #include "features/signing/stray_text.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <fnmatch.h>
 
 #include <algorithm>
+#include <format>
 #include <optional>
 
 #include "common/files/data_folder/errors.hpp"
@@ -42,7 +42,7 @@ Result<void> check_named_file(const Folder& data, const std::string& name, const
     const auto number = rotated_number(name).value_or(0);
     const bool is_plain = name == rotated_name(number);
     if (number == 0 || number > output.newest().number || (!is_plain && name != archive_name(number))) {
-        return modified_externally(fmt::format("{} is named like an output file, but is not part of the output", name));
+        return modified_externally(std::format("{} is named like an output file, but is not part of the output", name));
     }
     if (ANEL_TRY(output.is_expired(number))) return {};  // verify_ledger() reports the file as unchecked
     const auto& file = output.manifest().file(number);
@@ -50,7 +50,7 @@ Result<void> check_named_file(const Folder& data, const std::string& name, const
     // can contain data that readers skip.
     if (is_plain && name == output.name_of(file)) return {};
     if (ANEL_TRY(has_text_of(data, name, output, file))) return {};
-    return modified_externally(fmt::format("{} differs from the other copy of this file, which Anel uses", name),
+    return modified_externally(std::format("{} differs from the other copy of this file, which Anel uses", name),
                                "if zstd is still processing it, try again");
 }
 

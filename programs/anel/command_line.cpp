@@ -1,12 +1,13 @@
 #include "programs/anel/command_line.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <csignal>
 #include <cstdio>
+#include <format>
+#include <print>
 #include <system_error>
 
+#include "common/base/print_error.hpp"
 #include "common/cli/console.hpp"
 #include "common/cli/edit_distance.hpp"
 #include "common/files/users/privilege.hpp"
@@ -29,7 +30,7 @@ Examples:
   anel help send              show a command's options and examples)";
 
 int report_usage(const std::string& program, const std::string& why) {
-    fmt::print(stderr, "{}: {}; see {} --help\n", program, why, program);
+    print_error("{}: {}; see {} --help\n", program, why, program);
     return exit_usage;
 }
 
@@ -43,7 +44,7 @@ int report_unknown_command(const std::vector<Command>& commands, const std::stri
     const auto& nearest = *std::ranges::min_element(commands, {}, distance);
     const auto what = printable(name) + " is not a command";
     if (distance(nearest) > std::min<std::size_t>(2, name.size() / 2)) return report_usage("anel", what);
-    fmt::print(stderr, "anel: {}; did you mean anel {}?\n", what, nearest.name);
+    print_error("anel: {}; did you mean anel {}?\n", what, nearest.name);
     return exit_usage;
 }
 
@@ -52,7 +53,7 @@ std::string explain_usage(const Command& command, const std::string& error) {
     const auto word = error.substr(0, error.find_first_of("= "));
     for (auto [names, hint] : command.hints) {
         while (!names.empty()) {
-            if (take_until(' ', names) == word) return fmt::format("{} is not an option: use {}", word, hint);
+            if (take_until(' ', names) == word) return std::format("{} is not an option: use {}", word, hint);
         }
     }
     return error;
@@ -62,12 +63,12 @@ std::string explain_usage(const Command& command, const std::string& error) {
 void print_program_help(const std::vector<Command>& commands) {
     std::string rows;
     for (std::string_view group; const auto& command : commands) {
-        if (std::exchange(group, command.group) != command.group) rows += fmt::format("\n{} commands:\n", group);
+        if (std::exchange(group, command.group) != command.group) rows += std::format("\n{} commands:\n", group);
         rows += help_row(command.name, command.summary);
     }
     bool version = false;
     const std::vector<Option> options{{"--version", &version, "Print the version and exit"}};
-    fmt::print("{}\n{}{}\n{}\n", program_summary, options_help("anel", options, "COMMAND"), rows, program_footer);
+    std::print("{}\n{}{}\n{}\n", program_summary, options_help("anel", options, "COMMAND"), rows, program_footer);
 }
 
 /// Handles `anel` without a subcommand.
@@ -78,7 +79,7 @@ int run_without_command(const std::vector<Command>& commands, std::span<const st
     }
     if (arguments[0] == "-h" || arguments[0] == "--help") return print_help(commands, "");
     if (arguments[0] != "--version") return report_usage("anel", "the first argument must be a command");
-    fmt::print("anel {}\n", version_text());
+    std::print("anel {}\n", version_text());
     return exit_success;
 }
 
@@ -101,7 +102,7 @@ int print_help(const std::vector<Command>& commands, const std::string& name) {
     const auto command = std::ranges::find(commands, name, &Command::name);
     if (name.empty()) print_program_help(commands);
     else if (command == commands.end()) return report_unknown_command(commands, name);
-    else fmt::print("{}\n{}\n{}\n", command->summary, options_help("anel " + name, command->options), command->footer);
+    else std::print("{}\n{}\n{}\n", command->summary, options_help("anel " + name, command->options), command->footer);
     return exit_success;
 }
 
@@ -112,7 +113,7 @@ int run_command_line(const std::vector<Command>& commands, int argc, char** argv
     int exit_code = exit_incomplete;
     try {
         exit_code = dispatch(commands, argc, argv);
-    } catch (const std::system_error&) {  // thrown by fmt::print on a write error
+    } catch (const std::system_error&) {  // thrown by std::print on a write error
         if (std::ferror(stdout) == 0 && std::ferror(stderr) == 0) throw;
     }
     if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return exit_code;

@@ -1,11 +1,12 @@
 // `anel completion`: prints a completion script for a shell. It is generated from the definition of the command line,
 // so it is always up to date.
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 
+#include <format>
 #include <memory>
+#include <print>
 
 #include "common/cli/console.hpp"
+#include "common/text/concat.hpp"
 #include "common/text/lines.hpp"
 #include "programs/anel/commands.hpp"
 
@@ -39,7 +40,7 @@ Offer offer_for(const Option& option) {
 /// The bash command that completes the value of an option.
 std::string bash_action(const Option& option) {
     const auto offer = offer_for(option);
-    if (!offer.words.empty()) return fmt::format("_anel_words \"{}\"", fmt::join(offer.words, " "));
+    if (!offer.words.empty()) return std::format("_anel_words \"{}\"", join(offer.words, " "));
     return offer.paths ? "_anel_paths" : ":";
 }
 
@@ -49,7 +50,7 @@ std::string zsh_quoted(const std::string& text) {
     for (const char letter : text) {
         if (letter == '\'') quoted += "'\\''";
         else if (letter == '[' || letter == ']' || letter == ':' || letter == '\\')
-            quoted += fmt::format("\\{}", letter);
+            quoted += std::format("\\{}", letter);
         else quoted += letter;
     }
     return quoted;
@@ -61,11 +62,11 @@ std::string zsh_arguments(const std::vector<Option>& options) {
     for (const auto& option : options) {
         const auto offer = offer_for(option);
         std::string action = offer.paths ? "_files" : "";
-        if (!offer.words.empty()) action = fmt::format("({})", fmt::join(offer.words, " "));
-        const auto head = is_positional(option) ? "*" : fmt::format("{}[{}]", option.name, zsh_quoted(option.help));
+        if (!offer.words.empty()) action = std::format("({})", join(offer.words, " "));
+        const auto head = is_positional(option) ? "*" : std::format("{}[{}]", option.name, zsh_quoted(option.help));
         const auto& value_name = option.value_name.empty() ? option.name : option.value_name;
-        const auto value = is_flag(option) ? "" : fmt::format(":{}:{}", zsh_quoted(value_name), action);
-        text += fmt::format(" \\\n      '{}{}'", head, value);
+        const auto value = is_flag(option) ? "" : std::format(":{}:{}", zsh_quoted(value_name), action);
+        text += std::format(" \\\n      '{}{}'", head, value);
     }
     return text;
 }
@@ -87,12 +88,12 @@ std::string bash_completion(const std::vector<Command>& commands) {
             }
             flags += " " + option.name;
             if (is_flag(option)) continue;
-            values += fmt::format("    \"{} {}\") {}; return ;;\n", command.name, option.name, action);
+            values += std::format("    \"{} {}\") {}; return ;;\n", command.name, option.name, action);
         }
-        words += fmt::format("    {}) if [[ $word == -* ]]; then _anel_words \"{}\"; else {}; fi ;;\n", command.name,
+        words += std::format("    {}) if [[ $word == -* ]]; then _anel_words \"{}\"; else {}; fi ;;\n", command.name,
                              flags, positional);
     }
-    return fmt::format(R"(# Completion of anel for bash, as `anel completion bash` prints it.
+    return std::format(R"(# Completion of anel for bash, as `anel completion bash` prints it.
 _anel_words() {{ mapfile -t COMPREPLY < <(compgen -W "$1" -- "$word"); }}
 _anel_paths() {{
   compopt -o filenames 2>/dev/null
@@ -112,7 +113,7 @@ _anel() {{
 }}
 complete -F _anel anel
 )",
-                       fmt::join(names, " | "), values, words, fmt::join(names, " "));
+                       join(names, " | "), values, words, join(names, " "));
 }
 
 /// Generates the zsh script. Users either save it as `_anel` in their $fpath, or run `source <(anel completion zsh)`.
@@ -120,10 +121,10 @@ std::string zsh_completion(const std::vector<Command>& commands) {
     std::string summaries;
     std::string cases;
     for (const auto& command : commands) {
-        summaries += fmt::format("      '{}:{}'\n", command.name, zsh_quoted(command.summary));
-        cases += fmt::format("    {}) _arguments -s {} ;;\n", command.name, zsh_arguments(command.options));
+        summaries += std::format("      '{}:{}'\n", command.name, zsh_quoted(command.summary));
+        cases += std::format("    {}) _arguments -s {} ;;\n", command.name, zsh_arguments(command.options));
     }
-    return fmt::format(R"(#compdef anel
+    return std::format(R"(#compdef anel
 # Completion of anel for zsh, as `anel completion zsh` prints it.
 _anel() {{
   local curcontext=$curcontext state line
@@ -145,7 +146,7 @@ if [[ $funcstack[1] == _anel ]]; then _anel "$@"; else compdef _anel anel; fi
 }
 
 int print_script(const std::string& shell) {
-    fmt::print("{}", shell == "bash" ? bash_completion(all_commands()) : zsh_completion(all_commands()));
+    std::print("{}", shell == "bash" ? bash_completion(all_commands()) : zsh_completion(all_commands()));
     return exit_success;
 }
 

@@ -1,9 +1,9 @@
 // `anel`: the command-line tool for a ring. It has the options and help of every command, but leaves the work of the
 // optional features to `anel-extras`.
-#include <fmt/format.h>
 
 #include "client/tools/gateway/command.hpp"
 #include "client/tools/send/command.hpp"
+#include "common/base/print_error.hpp"
 #include "common/cli/console.hpp"
 #include "common/os/optional_program.hpp"
 #include "features/backup/commands/commands.hpp"
@@ -29,8 +29,7 @@ namespace {
 /// Makes the command first warn about misspelled environment variables.
 Command with_variable_check(Command command) {
     command.run = [name = command.name, work = command.run] {
-        for (const auto& line : unknown_variables(own_variables(), true))
-            fmt::print(stderr, "anel {}: {}\n", name, line);
+        for (const auto& line : unknown_variables(own_variables(), true)) print_error("anel {}: {}\n", name, line);
         return work();
     };
     return command;

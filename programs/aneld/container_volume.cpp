@@ -1,10 +1,10 @@
 #include "programs/aneld/container_volume.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <format>
 #include <system_error>
 
 #include "common/files/io/mount_root.hpp"
@@ -27,8 +27,8 @@ Result<void> check_is_on_volume(const std::filesystem::path& data_folder) {
     }
     return failure(
         ErrorCode::folder_unusable,
-        fmt::format("{} is not on a volume, so its messages would vanish with this container", folder.string()),
-        fmt::format("add -v NAME:{0} to the container, or --tmpfs {0}:uid={1} for a test", folder.string(),
+        std::format("{} is not on a volume, so its messages would vanish with this container", folder.string()),
+        std::format("add -v NAME:{0} to the container, or --tmpfs {0}:uid={1} for a test", folder.string(),
                     ::geteuid()));
 }
 

@@ -1,9 +1,8 @@
 #include "programs/aneld/cursor_checks.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <memory>
 #include <thread>
 #include <utility>
@@ -44,7 +43,7 @@ std::optional<Refusal> refusal_of_cursor(const HelloRequest& hello, FolderReader
     if (const auto& own = reader.identity(); cursor.ledger != own.id && own.ancestors.front().id == LedgerId{}) {
         return refuse(
             hello, RejectCode::other_ledger,
-            fmt::format("this node still uses the data folder from before a restore: it has ledger {:016x}, but the "
+            std::format("this node still uses the data folder from before a restore: it has ledger {:016x}, but the "
                         "client has {:016x}",
                         own.id.value, cursor.ledger.value));
     }
@@ -52,7 +51,7 @@ std::optional<Refusal> refusal_of_cursor(const HelloRequest& hello, FolderReader
     // that point may be lost too, if a snapshot was restored before the repair.
     if (const auto left = reader.identity().left(cursor.ledger); left && *left < cursor.sequence) {
         return Refusal{RejectCode::other_history,
-                       fmt::format("a restore or repair started a new ledger after sequence {}, so messages acked to "
+                       std::format("a restore or repair started a new ledger after sequence {}, so messages acked to "
                                    "this client ({}) are no longer in the ledger, and more may be lost",
                                    left->value, sequences_text(left->next(), cursor.sequence)),
                        RequestId::session(hello.client_id, ClientSequence{left->value + 1})};
@@ -69,11 +68,11 @@ std::optional<Refusal> refusal_of_cursor(const HelloRequest& hello, FolderReader
     // A cursor has no hash if the client has already been told of an earlier data loss. Such a cursor may point to
     // another client's message, so the error says only that more messages "may" be gone.
     const auto gone = cursor.hash == 0
-                          ? fmt::format(
+                          ? std::format(
                                 "the ledger ends before sequence {}, so more messages acked to this client may be "
                                 "gone",
                                 cursor.sequence.value)
-                          : fmt::format(
+                          : std::format(
                                 "the message that was acked to this client with sequence {} is no longer in "
                                 "the ledger, and earlier ones may be gone too",
                                 cursor.sequence.value);
@@ -89,7 +88,7 @@ bool CursorChecks::takes(const ClientArrived& arrived) {
     auto hello = decode_hello_with_cursor(arrived.frame.bytes());
     if (!hello) return false;
     if (!are_related(hello->cursor.ledger, ledger_)) {
-        auto text = fmt::format("this node belongs to another ring: it has ledger {:016x}, but the client has {:016x}",
+        auto text = std::format("this node belongs to another ring: it has ledger {:016x}, but the client has {:016x}",
                                 ledger_.value, hello->cursor.ledger.value);
         verdicts_.put(ReplyClient{arrived.connection, refuse(*hello, RejectCode::other_ledger, std::move(text))});
         return true;

@@ -1,6 +1,7 @@
 #include "programs/aneld/daemon.hpp"
 
 #include <algorithm>
+#include <format>
 
 #include "common/base/random_number.hpp"
 #include "common/base/try.hpp"
@@ -341,7 +342,7 @@ void Daemon::check_progress() {
         log_info("{}", pause_->is_full ? "there is free space again" : "the disk is responding again");
         exit_ = ExitStatus{exit_code_restart, {}};
     } else if (is_hung && !is_stopping_) {
-        pause({.why = fmt::format("paused, because the disk of node {} has hung: check that disk, and this node will "
+        pause({.why = std::format("paused, because the disk of node {} has hung: check that disk, and this node will "
                                   "catch up automatically once it responds",
                                   settings_.node.self.value)});
     } else {

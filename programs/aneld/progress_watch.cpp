@@ -1,8 +1,7 @@
 #include "programs/aneld/progress_watch.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <utility>
 
 #include "common/os/clock.hpp"
@@ -26,10 +25,10 @@ void ProgressWatch::poll(const std::optional<ReplicaProgress>& replica) {
     if (replica) check_lag(*replica);
     if (const auto cause = acks_.cause()) {
         warnings_.push_back(
-            fmt::format("acks have been taking over {} ms, because {}", SlowAcks::slow_from.count(), explain(*cause)));
+            std::format("acks have been taking over {} ms, because {}", SlowAcks::slow_from.count(), explain(*cause)));
     }
     if (5 * status.resumable_sessions >= 4 * sessions_max_) {
-        warnings_.push_back(fmt::format(
+        warnings_.push_back(std::format(
             "resumable sessions take up 80% or more of the limit of {}, so new clients may soon be refused. Raise "
             "ANEL_SESSIONS on all nodes, and have short-lived clients end their sessions or declare them ephemeral",
             sessions_max_));
@@ -42,7 +41,7 @@ void ProgressWatch::poll(const std::optional<ReplicaProgress>& replica) {
     }
     if (status.refuses_keys) {
         warnings_.push_back(
-            fmt::format("messages with new idempotency keys get busy, because the table has room for {} keys in two "
+            std::format("messages with new idempotency keys get busy, because the table has room for {} keys in two "
                         "minutes. Send bulk loads in a session{}",
                         std::min(keys_.keys_max, keys_.keys_affordable),
                         keys_.keys_affordable < keys_.keys_max ? ", or raise ANEL_MEMORY_BYTES on all nodes" : ""));
@@ -70,7 +69,7 @@ void ProgressWatch::check_lag(const ReplicaProgress& replica) {
         disk_lags_ = false;
         return;
     }
-    warnings_.push_back(fmt::format("the folder of node {} is more than {} s behind the ring, because {}", self_.value,
+    warnings_.push_back(std::format("the folder of node {} is more than {} s behind the ring, because {}", self_.value,
                                     lag_seconds_max,
                                     disk_lags_ ? "its disk is slow or hung. Check that disk"
                                                : "rounds are arriving late from the servers. Check its network"));
@@ -80,16 +79,16 @@ std::string ProgressWatch::explain(SlowAcks::Cause cause) const {
     switch (cause) {
         case SlowAcks::Cause::storage:
             if (slow_servers_ && !disk_lags_) return slow_servers_();
-            return fmt::format("node {} is slow to write and sync. Check its disk and its I/O limits", self_.value);
+            return std::format("node {} is slow to write and sync. Check its disk and its I/O limits", self_.value);
         case SlowAcks::Cause::process:
-            return fmt::format("node {} keeps being paused. Check its CPU limit, its memory and its disk", self_.value);
+            return std::format("node {} keeps being paused. Check its CPU limit, its memory and its disk", self_.value);
         case SlowAcks::Cause::ring: break;
     }
     const auto holder = node_.holder_hint();
-    return fmt::format(
+    return std::format(
         "node {} is waiting for {}. If no other warning says why, check the nodes' CPU load and the network between "
         "them",
-        self_.value, holder ? fmt::format("node {}, the token holder", holder->value) : "the token");
+        self_.value, holder ? std::format("node {}, the token holder", holder->value) : "the token");
 }
 
 }  // namespace anel

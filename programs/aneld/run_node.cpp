@@ -1,8 +1,9 @@
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <atomic>
+#include <format>
 #include <functional>
+#include <print>
 #include <thread>
 
 #include "common/base/exit_status.hpp"
@@ -57,7 +58,7 @@ Result<std::string> find_own_host(const Settings& settings, const std::string& l
         if (host) return host;
         if (steady_now() > until) {
             return failure(ErrorCode::bad_configuration,
-                           fmt::format("advertise (ANEL_ADVERTISE): {}; set it to a name or address at which other "
+                           std::format("advertise (ANEL_ADVERTISE): {}; set it to a name or address at which other "
                                        "nodes can reach this node",
                                        host.error().message()));
         }
@@ -342,7 +343,7 @@ int run_with_settings(int argc, char** argv, const std::function<ExitStatus(cons
     const auto asked = read_command_line({argv + 1, argv + argc});
     if (!asked) return report_exit(exit_status_of(asked.error()));
     if (asked->print.empty()) return report_exit(run(asked->settings));
-    fmt::print("{}", asked->print);
+    std::print("{}", asked->print);
     return 0;
 }
 

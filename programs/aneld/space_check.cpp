@@ -1,6 +1,6 @@
 #include "programs/aneld/space_check.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/files/io/durable_file.hpp"
 #include "ring/ledger/file_ledger.hpp"
@@ -25,7 +25,7 @@ bool SpaceCheck::is_free() const {
 }
 
 std::string SpaceCheck::warning(const Error& cause) const {
-    return fmt::format(
+    return std::format(
         "paused, because {} has no free space ({}): free {} MiB there, and this node will catch up automatically",
         folder_, cause.message(), (bytes_ + (1U << 20U) - 1) >> 20U);
 }

@@ -81,5 +81,5 @@ set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME libanel-dev)
 set(CPACK_DEBIAN_LIBRARY_DESCRIPTION "This package has the C++ client: the static library, its headers, and the
 files for CMake and pkg-config.")
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libdevel)
-set(CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS "libzmq3-dev, libfmt-dev, pkgconf")
+set(CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS "libzmq3-dev, pkgconf")
 include(CPack)

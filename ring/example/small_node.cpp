@@ -31,11 +31,11 @@
 // This node keeps the same safety promises as aneld (docs/internals/design.md, section 2). It has one setting, and no
 // metrics or graceful stop. It also ignores client keys, and therefore listens only on the loopback interface. It
 // serves clients that send plain text; one that resumes a session also needs aneld's check of its cursor.
-#include <fmt/format.h>
 
 #include <cstdlib>
 
 #include "common/base/exit_status.hpp"
+#include "common/base/print_error.hpp"
 #include "common/base/random_number.hpp"
 #include "common/base/try.hpp"
 #include "common/os/clock.hpp"
@@ -129,6 +129,6 @@ int main(int argc, char** argv) {
     const auto port = argc == 3 ? parse_number<std::uint16_t>(argv[2]) : std::nullopt;
     const auto ran =
         port ? run(argv[1], *port) : failure(ErrorCode::bad_configuration, "usage: small_node FOLDER PORT");
-    fmt::print(stderr, "{}\n", ran.error().message());
+    print_error("{}\n", ran.error().message());
     return exit_code_of(ran.error().code);
 }

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 
 #include <cerrno>
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/io/system_calls.hpp"
@@ -56,7 +57,7 @@ Result<void> FileLedger::check_contains(const Tip& known) {
     for (const auto& [number, segment] : segments_) {
         ANEL_TRY(segment->handle().sync_data());
     }
-    return was_put_back(fmt::format("round {}, sequence {}", known.round.value, known.sequence.value));
+    return was_put_back(std::format("round {}, sequence {}", known.round.value, known.sequence.value));
 }
 
 Result<void> FileLedger::check_path() const {
@@ -65,17 +66,17 @@ Result<void> FileLedger::check_path() const {
     if (!named && errno != ENOENT && errno != ENOTDIR) return {};           // other errors are inconclusive
     if (named && named->inode == own.inode && named->device == own.device) return file_.check_name(folders_);
     return modified_externally(
-        fmt::format("{} was moved, removed or replaced while this node was running", folders_.path.string()),
+        std::format("{} was moved, removed or replaced while this node was running", folders_.path.string()),
         "keep the old folder, which contains the messages this node acked, and restart this node to continue with the "
         "current folder");
 }
 
 std::unexpected<Error> FileLedger::was_put_back(std::string_view known) const {
     return modified_externally(
-        fmt::format("{} was rolled back to an earlier state while this node was running; the node had already seen {}, "
+        std::format("{} was rolled back to an earlier state while this node was running; the node had already seen {}, "
                     "so acked messages may be lost",
                     folders_.path.string(), known),
-        fmt::format("run anel verify {}, and restart this node to continue from the folder's current state",
+        std::format("run anel verify {}, and restart this node to continue from the folder's current state",
                     folders_.path.string()));
 }
 

@@ -1,8 +1,7 @@
 #include "ring/ledger/check_start.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/text/plural.hpp"
@@ -21,12 +20,12 @@ Result<void> check_output(const Folders& folders, const LedgerIdentity& identity
     auto size = ANEL_TRY(output.size());
     if (size < certain) {
         return modified_externally(
-            fmt::format("{} was shortened to {}, but the ring wrote at least {}", where, plural(size, "byte"), certain),
+            std::format("{} was shortened to {}, but the ring wrote at least {}", where, plural(size, "byte"), certain),
             hints::repair(folders.path));
     }
     if (!mark || mark->tail_hash == 0) return {};
     if (const auto tail = ANEL_TRY(output.tail_hash(certain)); tail != 0 && tail != mark->tail_hash) {
-        return modified_externally(fmt::format("{} was changed somewhere in the {} before byte {}", where,
+        return modified_externally(std::format("{} was changed somewhere in the {} before byte {}", where,
                                                plural(std::min(certain, OutputReader::tail_bytes), "byte"), certain),
                                    hints::repair(folders.path));
     }
@@ -51,19 +50,19 @@ Result<void> check_files(const Folders& folders, const LedgerFile& file, const O
     if (!same_file(file.present(), file.identity().file)) {
         if (ANEL_TRY(is_bound_to_log(folders))) {
             return modified_externally(
-                fmt::format("{}/.anel was copied or restored", where),
-                fmt::format("a node with ANEL_LEDGER can use the folder if it is complete; otherwise {}",
+                std::format("{}/.anel was copied or restored", where),
+                std::format("a node with ANEL_LEDGER can use the folder if it is complete; otherwise {}",
                             hints::start_on_backup));
         }
         return modified_externally(
-            fmt::format("{}/.anel was copied or restored (.anel/ledger is not the original file)", where),
+            std::format("{}/.anel was copied or restored (.anel/ledger is not the original file)", where),
             hints::adopt(folders.path, "to continue with it, "));
     }
     const bool rotated = ANEL_TRY(folders.data.has(rotated_name(output.newest().number))) ||
                          ANEL_TRY(folders.data.has(archive_name(output.newest().number)));
     if (!same_file(output.identity(), output_of(file.identity(), output.newest()))) {
         if (rotated) return manifest_is_cut(folders.path);
-        return modified_externally(fmt::format("{}/output.txt was replaced by another file", where),
+        return modified_externally(std::format("{}/output.txt was replaced by another file", where),
                                    hint_for(folders, adopt_other_output(folders)));
     }
     return {};
@@ -72,16 +71,16 @@ Result<void> check_files(const Folders& folders, const LedgerFile& file, const O
 Result<void> check_not_from_backup(const Folders& folders, const Segment& newest) {
     if (!newest.is_partial_copy()) return {};
     return ledger_damaged(
-        fmt::format(
+        std::format(
             "{}/.anel/journal/{} comes from a backup, so it lacks any rounds that were written after that backup",
             folders.path.string(), newest.number().value),
         hints::salvage(folders.path, "move the original file back if you still have it, even if it is damaged. Then "));
 }
 
 Result<void> check_no_remains(const Folders& folders) {
-    auto replaced = ANEL_TRY(folders.data.has(fmt::format("{}/ledger", unfinished_ledger)));
+    auto replaced = ANEL_TRY(folders.data.has(std::format("{}/ledger", unfinished_ledger)));
     if (replaced && !folders.anel.valid()) {
-        return ledger_damaged(fmt::format("a repair of {} was interrupted", folders.path.string()),
+        return ledger_damaged(std::format("a repair of {} was interrupted", folders.path.string()),
                               hints::repair(folders.path));
     }
     for (const auto& [folder, name] : {std::pair{&folders.journal, "journal"}, {&folders.checkpoint, "checkpoint"}}) {
@@ -89,7 +88,7 @@ Result<void> check_no_remains(const Folders& folders) {
         // Another node may have created the ledger since we checked.
         if (!ANEL_TRY(LedgerFile::open(folders, true))) {
             return ledger_damaged(
-                fmt::format("{}/.anel/ledger is missing, but .anel/{} exists", folders.path.string(), name),
+                std::format("{}/.anel/ledger is missing, but .anel/{} exists", folders.path.string(), name),
                 hint_for(folders, hints::put_back(folders.path)));
         }
     }
@@ -103,8 +102,8 @@ Result<void> check_inner_folders(Folders& folders) {
         if (!folder->valid()) {
             const auto path = folders.path / ledger_folder / name;
             return ledger_damaged(
-                fmt::format("{} is missing", path.string()),
-                fmt::format("run mkdir {} if the folder was empty and a copy tool skipped it. If it was not empty: {}",
+                std::format("{} is missing", path.string()),
+                std::format("run mkdir {} if the folder was empty and a copy tool skipped it. If it was not empty: {}",
                             path.string(), hint_for(folders, hints::put_back(folders.path)).text));
         }
     }
@@ -123,8 +122,8 @@ Result<void> check_no_rotated_files(const Folders& folders) {
     for (const auto& name : names) {
         const auto number = rotated_number(name);
         if (!number || (name != rotated_name(*number) && name != archive_name(*number))) continue;
-        return unusable(fmt::format("{} is a rotated file of an earlier ledger", (folders.path / name).string()),
-                        fmt::format("if its .anel was moved, move it back. Otherwise, move all such files to another "
+        return unusable(std::format("{} is a rotated file of an earlier ledger", (folders.path / name).string()),
+                        std::format("if its .anel was moved, move it back. Otherwise, move all such files to another "
                                     "folder, or rebuild the ledger with anel repair --adopt {}",
                                     folders.path.string()));
     }
@@ -137,7 +136,7 @@ Result<void> check_is_no_replica(const Folders& folders) {
     if (!ANEL_TRY(is_replica(folders))) return {};
     ANEL_TRY(check_not_closed(folders));
     return unusable(
-        fmt::format("{} belongs to a ring on several machines", folders.path.string()),
+        std::format("{} belongs to a ring on several machines", folders.path.string()),
         "set ANEL_LEDGER. For a standalone ring, make a copy with anel backup, and run anel repair --adopt on the "
         "copy");
 }
@@ -145,9 +144,9 @@ Result<void> check_is_no_replica(const Folders& folders) {
 std::unexpected<Error> output_is_missing(const Folders& folders) {
     auto hint = adopt_other_output(folders);
     hint.text +=
-        fmt::format("; to start over, delete the hidden .anel folder too: anel reset {}", folders.path.string());
+        std::format("; to start over, delete the hidden .anel folder too: anel reset {}", folders.path.string());
     return modified_externally(
-        fmt::format("{} is missing, but its ledger still exists", (folders.path / output_name).string()),
+        std::format("{} is missing, but its ledger still exists", (folders.path / output_name).string()),
         hint_for(folders, std::move(hint)));
 }
 

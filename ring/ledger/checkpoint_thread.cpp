@@ -1,6 +1,7 @@
 #include "ring/ledger/checkpoint_thread.hpp"
 
 #include <algorithm>
+#include <format>
 
 #include "common/base/thread_name.hpp"
 #include "common/files/data_folder/errors.hpp"
@@ -141,7 +142,7 @@ Result<void> CheckpointThread::write(Job& job) {
         if (done || done.error().code == ErrorCode::cancelled) return {};  // the next checkpoint makes up for it
         if (done.error().code != ErrorCode::try_again) return done;
         if (ANEL_TRY(view_.newest_mark()) == previous) {
-            return ledger_damaged(fmt::format("part of the journal in {} is missing, after the newest checkpoint",
+            return ledger_damaged(std::format("part of the journal in {} is missing, after the newest checkpoint",
                                               view_.folders.path.string()),
                                   hints::put_back(view_.folders.path));
         }
@@ -233,7 +234,7 @@ Result<void> CheckpointThread::check_tail(const Walk& walk, const std::optional<
     constexpr std::uint64_t checked_bytes = 2 * 1024 * 1024;
     const auto changed = [this](std::uint64_t bytes, std::uint64_t end) {
         return modified_externally(
-            fmt::format("output.txt was changed while the ring was running, somewhere in the {} bytes before byte {}",
+            std::format("output.txt was changed while the ring was running, somewhere in the {} bytes before byte {}",
                         bytes, end),
             hints::repair(view_.folders.path));
     };
@@ -260,7 +261,7 @@ Result<CheckpointThread::Walk> CheckpointThread::begin_walk(const std::optional<
     walk.position = ANEL_TRY(walk.segment->position_at(previous ? previous->round.value - base : 0));
     if (previous) {
         if (walk.position.hash != previous->hash) {
-            return ledger_damaged(fmt::format("the journal does not match checkpoint {}", previous->round.value),
+            return ledger_damaged(std::format("the journal does not match checkpoint {}", previous->round.value),
                                   hints::salvage(view_.folders.path));
         }
         walk.gaps = previous->gaps;
@@ -314,7 +315,7 @@ Result<CheckpointThread::Walk> CheckpointThread::walk_to(Round round, const std:
         walk.segment = ANEL_TRY(walk.journal.next());
         auto begin = ANEL_TRY(walk.segment->position_at(0));
         if (begin.hash != hash || begin.round != walk.position.round) {
-            return ledger_damaged(fmt::format(".anel/journal/{} does not match the previous journal segment",
+            return ledger_damaged(std::format(".anel/journal/{} does not match the previous journal segment",
                                               walk.segment->number().value),
                                   hints::salvage(view_.folders.path));
         }

@@ -1,6 +1,7 @@
 #include "ring/ledger/durable_rounds.hpp"
 
 #include <algorithm>
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "ring/ledger/check_start.hpp"
@@ -70,7 +71,7 @@ Result<void> DurableRounds::begin_at_checkpoint() {
     const auto untrimmed = ANEL_TRY(find_untrimmed_journal(view_));
     if (untrimmed.newest.value == 0) return {};  // the journal is empty
     newest_ = ANEL_TRY(view_.open_segment(untrimmed.lowest, Access::read));
-    if (!newest_) return try_again(fmt::format("segment {} was trimmed during the read", untrimmed.lowest.value));
+    if (!newest_) return try_again(std::format("segment {} was trimmed during the read", untrimmed.lowest.value));
     const auto mark = untrimmed.mark.value_or(CheckpointMark{});
     recent_.clear();
     last_ = {.first = mark.sequence.next(),
@@ -90,7 +91,7 @@ Result<void> DurableRounds::tail_journal(Evidence evidence) {
         auto next = may_be_closed ? ANEL_TRY(view_.open_segment(segment.number().next(), Access::read)) : nullptr;
         if (!next) {
             if (may_be_closed && ANEL_TRY(view_.is_trimmed(segment.number()))) {
-                return try_again(fmt::format("segment {} was trimmed during the read", segment.number().value));
+                return try_again(std::format("segment {} was trimmed during the read", segment.number().value));
             }
             const std::uint64_t slots = ANEL_TRY(readable_slots(evidence));
             ANEL_TRY(take_slots(segment, slots));
@@ -98,7 +99,7 @@ Result<void> DurableRounds::tail_journal(Evidence evidence) {
         }
         if (last_.round > next->base_round()) {
             return modified_externally(
-                fmt::format("round {} was discarded by a recovery while it was being read", last_.round.value),
+                std::format("round {} was discarded by a recovery while it was being read", last_.round.value),
                 "read again");
         }
         segment.set_final_slots(next->header().previous_slots);
@@ -122,7 +123,7 @@ Result<std::uint64_t> DurableRounds::readable_slots(Evidence evidence) {
 Result<void> DurableRounds::take_slots(Segment& segment, std::uint64_t slots) {
     const std::uint64_t base = segment.base_round().value;
     if (last_.round.value < base) {
-        return ledger_damaged(fmt::format(".anel/journal/{} does not start right after round {}",
+        return ledger_damaged(std::format(".anel/journal/{} does not start right after round {}",
                                           segment.number().value, last_.round.value),
                               hints::salvage(opened_.folders.path));
     }

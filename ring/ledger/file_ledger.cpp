@@ -1,10 +1,9 @@
 #include "ring/ledger/file_ledger.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <format>
 
 #include "common/base/assert.hpp"
 #include "common/files/data_folder/errors.hpp"
@@ -35,18 +34,18 @@ FileLedger::FileLedger(Folders folders, LedgerFile file, OutputWriter output, co
 
 Result<void> FileLedger::check_names(const Segment& segment, std::uint64_t bytes) const {
     const auto status = segment.status_in(folders_.journal);
-    const std::string name = fmt::format(".anel/journal/{}", segment.number().value);
+    const std::string name = std::format(".anel/journal/{}", segment.number().value);
     if (!status) {
         if (view().is_trimmed(segment.number()).value_or(false)) {
             return epoch_must_end("the segment is sealed and trimmed");  // this node was paused
         }
         if (find_untrimmed_journal(view())) return was_put_back(name);  // the journal was replaced
-        return modified_externally(fmt::format("{} was removed while the ring was running", name),
+        return modified_externally(std::format("{} was removed while the ring was running", name),
                                    hints::put_back(folders_.path));
     }
     if (status->bytes < bytes) {
         return modified_externally(
-            fmt::format("{} was shortened to {}, but {} were written", name, plural(status->bytes, "byte"), bytes),
+            std::format("{} was shortened to {}, but {} were written", name, plural(status->bytes, "byte"), bytes),
             hints::salvage(folders_.path));
     }
     return file_.check_name(folders_);
@@ -98,7 +97,7 @@ Result<void> FileLedger::write_record(SegmentNumber number, RoundRecord&& record
     fill.own_us = own_us_;
     if (rotation().begins_file(fill, record)) {
         return failure(ErrorCode::output_full,
-                       fmt::format("output.txt must be rotated before round {}", record.round.value));
+                       std::format("output.txt must be rotated before round {}", record.round.value));
     }
     head_.clear();
     written_.header = encode_record(record, before, head_);
@@ -209,7 +208,7 @@ Result<SegmentState> FileLedger::segment_state(SegmentNumber number) {
     if (entry == segments_.end()) {
         if (newest() == nullptr || number > newest()->number()) {
             return modified_externally(
-                fmt::format("{} was rolled back to an earlier state while this node was running, and lacks segment {}",
+                std::format("{} was rolled back to an earlier state while this node was running, and lacks segment {}",
                             folders_.path.string(), number.value),
                 "run anel verify, and restart this node");
         }

@@ -11,10 +11,10 @@
 // starts at byte 7300, the size of output.txt. Bytes 7000 to 7300 are saved (output/discarded_text.hpp), and then
 // overwritten with spaces. The copy must be durable before segment 9 exists, because from then on any node may write the
 // spaces. They must not be written earlier, because another node could still create that segment, with other offsets.
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <format>
 
 #include "common/base/assert.hpp"
 #include "common/files/data_folder/errors.hpp"
@@ -30,7 +30,7 @@ Result<Grant> FileLedger::grant(Epoch highest_named) {
     ANEL_TRY(go_to_newest());
     if (newest() != nullptr && newest()->epoch() > highest_named) {
         return failure(ErrorCode::newer_epoch,
-                       fmt::format("another node has already started epoch {}, but this node knew only of epoch {}",
+                       std::format("another node has already started epoch {}, but this node knew only of epoch {}",
                                    newest()->epoch().value, highest_named.value));
     }
     // Do not extend the journal if its newest segment has been deleted.

@@ -1,7 +1,7 @@
 #include "ring/ledger/last_backup.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
+#include <format>
 #include <sstream>
 
 #include "common/files/io/durable_file.hpp"
@@ -12,10 +12,10 @@ namespace anel {
 Result<void> write_backup_time(const Folders& folders, const char* name, std::chrono::sys_seconds time,
                                const std::optional<IndexEntry>& last) {
     auto file = ANEL_TRY(NewFile::create(folders.anel, {.kind = name}));
-    ANEL_TRY(file.append({as_bytes(fmt::format("{}\n", time.time_since_epoch().count()))}));
+    ANEL_TRY(file.append({as_bytes(std::format("{}\n", time.time_since_epoch().count()))}));
     if (last) {
         ANEL_TRY(
-            file.append({as_bytes(fmt::format("{} {} {} {} {} {} {} {} {} {}\n", last->round.value, last->first.value,
+            file.append({as_bytes(std::format("{} {} {} {} {} {} {} {} {} {}\n", last->round.value, last->first.value,
                                               last->wall_us, last->output_offset, last->hash, last->rising_from.value,
                                               last->count, last->text_bytes, last->text_crc, crc_of_entry(*last)))}));
     }

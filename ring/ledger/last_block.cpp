@@ -1,10 +1,10 @@
 #include "ring/ledger/last_block.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <format>
 
 #include "common/files/io/durable_file.hpp"
 #include "common/hash/xxh3.hpp"
@@ -45,7 +45,7 @@ Result<bool> LastBlockReader::is_intact(BytesView block) const {
 }
 
 Result<std::optional<Bytes>> LastBlockReader::load() const {
-    const auto name = fmt::format("{}/{}", tail_folder, end_);
+    const auto name = std::format("{}/{}", tail_folder, end_);
     const auto file = ANEL_TRY(folders_.anel.open_file(name));
     if (!file.valid()) return std::nullopt;
     Bytes block(end_ - begin_);

@@ -1,11 +1,11 @@
 #include "ring/ledger/ledger_file.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <array>
 #include <cstddef>
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/data_folder/file_header.hpp"
@@ -44,12 +44,12 @@ Result<std::optional<LedgerFile>> LedgerFile::open(const Folders& folders, bool 
     const std::string what = (folders.path / ".anel/ledger").string();
     const auto header = ANEL_TRY(read_header<LedgerHeader>(handle, MappedPage::bytes));
     if (header.magic != ledger_magic) {
-        return ledger_damaged(fmt::format("{} is not a ledger file", what), hints::salvage(folders.path));
+        return ledger_damaged(std::format("{} is not a ledger file", what), hints::salvage(folders.path));
     }
     if (header.version != folder_version || header.crc != crc_of_header(header) ||
         header.identity.format < OutputFormat::classic || header.identity.format > OutputFormat::jsonl) {
         ANEL_TRY(check_folder_version(folders));
-        return ledger_damaged(fmt::format("{} is damaged (its checksum is wrong)", what), hints::salvage(folders.path));
+        return ledger_damaged(std::format("{} is damaged (its checksum is wrong)", what), hints::salvage(folders.path));
     }
     LedgerFile file;
     file.identity_ = header.identity;

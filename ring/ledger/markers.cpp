@@ -1,9 +1,9 @@
 #include "ring/ledger/markers.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <cerrno>
+#include <format>
 
 #include "common/files/io/durable_file.hpp"
 
@@ -83,15 +83,15 @@ Error with_hint_for(const std::filesystem::path& folder, Error error) {
 
 Result<void> check_not_closed(const Folders& folders) {
     if (ANEL_TRY(has_marker(folders, Marker::unfinished))) {
-        return unusable(fmt::format("{} is an incomplete copy because a backup, restore or migration has not finished",
+        return unusable(std::format("{} is an incomplete copy because a backup, restore or migration has not finished",
                                     folders.path.string()),
                         "run that command again");
     }
     if (ANEL_TRY(has_marker(folders, Marker::moved))) {
         return unusable(
-            fmt::format("the ledger in {} was moved by anel migrate, which made a copy for each node",
+            std::format("the ledger in {} was moved by anel migrate, which made a copy for each node",
                         folders.path.string()),
-            fmt::format("start the nodes on the copies. To undo the migration and discard everything acked since, "
+            std::format("start the nodes on the copies. To undo the migration and discard everything acked since, "
                         "stop those nodes and run anel repair --adopt {}",
                         folders.path.string()));
     }

@@ -1,5 +1,6 @@
 // Opens or creates the ledger in a data folder, and validates it.
-#include <fmt/format.h>
+
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/data_folder/folder_errors.hpp"
@@ -21,9 +22,9 @@ Result<void> inspect_output(const Folders& folders, bool adopt, LedgerIdentity& 
     auto size = ANEL_TRY(output->size());
     if (size == 0) return {};
     if (!adopt) {
-        return unusable(fmt::format("{} is not empty ({}), and the folder has no ledger",
+        return unusable(std::format("{} is not empty ({}), and the folder has no ledger",
                                     (folders.path / output_name).string(), plural(size, "byte")),
-                        fmt::format("if its .anel was moved, move it back. Otherwise, move the file away, or keep its "
+                        std::format("if its .anel was moved, move it back. Otherwise, move the file away, or keep its "
                                     "text with anel repair --adopt {}; either way, the new ring will have no keys",
                                     folders.path.string()));
     }
@@ -42,7 +43,7 @@ Result<void> close_inner_folder(const Folders& folders) {
     if (!ANEL_TRY(is_open()) || may_others_read(folders.path)) return {};
     folders.anel.restrict_to(S_IRWXG);
     if (!ANEL_TRY(is_open())) return {};
-    return unusable(fmt::format("other users could read {}, and this user cannot change that",
+    return unusable(std::format("other users could read {}, and this user cannot change that",
                                 (folders.path / ledger_folder).string()),
                     "run chmod o-rwx on it as its owner");
 }

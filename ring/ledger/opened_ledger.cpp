@@ -1,6 +1,6 @@
 #include "ring/ledger/opened_ledger.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "ring/ledger/check_start.hpp"
@@ -19,18 +19,18 @@ Result<OpenedLedger> open_to_read(const KnownLedger& ledger, MissingOutput missi
     if (!file) {
         // Detect a container that mounts output.txt alone. That works for `tail`, but we also need `.anel`.
         if (folders.data.is_mount(output_name)) {
-            return unusable(fmt::format("{} is a separate mount, and a reader needs the ledger too",
+            return unusable(std::format("{} is a separate mount, and a reader needs the ledger too",
                                         (folder / output_name).string()),
-                            fmt::format("mount the whole folder {} instead", folder.string()));
+                            std::format("mount the whole folder {} instead", folder.string()));
         }
         ANEL_TRY(check_no_remains(folders));
         if (ANEL_TRY(folders.data.has(mirror_state_name))) {
             return unusable(
-                fmt::format("there is no ledger in {}, only the text that anel mirror has copied", folder.string()),
+                std::format("there is no ledger in {}, only the text that anel mirror has copied", folder.string()),
                 "specify the data folder instead (with Compose: docker compose exec cluster_sync_1 anel ..., which "
                 "needs no folder argument)");
         }
-        const auto cause = fmt::format("there is no ledger in {}", folder.string());
+        const auto cause = std::format("there is no ledger in {}", folder.string());
         if (folder == ".") return unusable(cause, "specify the data folder");
         return unusable(cause, has_text(folders)
                                    ? hints::adopt(folder, "if its .anel was moved, move it back; otherwise ")

@@ -1,6 +1,7 @@
 #include "ring/ledger/output_recovery.hpp"
 
 #include <algorithm>
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/text/plural.hpp"
@@ -146,7 +147,7 @@ Result<void> OutputRecovery::save(const ByteRange& range, const std::function<Re
         view_.folders, [&] { return save_discarded_text(view_.folders, output_, range, confirm); }));
     if (copy && warn_) {
         warn_(
-            fmt::format("removing {} without a journal record from the end of output.txt: a copy is saved in {}. This "
+            std::format("removing {} without a journal record from the end of output.txt: a copy is saved in {}. This "
                         "is normal after a power or disk failure. Otherwise, another program wrote to the file: use "
                         "anel send instead",
                         plural(range.end - range.begin, "byte"), copy->string()));

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 
 #include <array>
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/data_folder/file_header.hpp"
@@ -59,7 +60,7 @@ Result<OutputSettings> read_settings(const Folders& folders) {
 }
 
 std::string damaged_settings_hint(const Folders& folders) {
-    return fmt::format("run rm {}, which turns off retention, and then set the limits again with anel settings",
+    return std::format("run rm {}, which turns off retention, and then set the limits again with anel settings",
                        (folders.path / settings_path).string());
 }
 

@@ -2,6 +2,7 @@
 // starts from a checkpoint.
 
 #include <algorithm>
+#include <format>
 
 #include "common/base/assert.hpp"
 #include "common/files/data_folder/errors.hpp"
@@ -14,7 +15,7 @@ std::unexpected<Error> FileLedger::lost_after(Round round) const {
     // If a segment is missing, this call fails with a more specific error than the one below.
     ANEL_TRY(find_untrimmed_journal(view()));
     return ledger_damaged(
-        fmt::format("the journal in {} is missing the rounds after {}, which are still needed for recovery",
+        std::format("the journal in {} is missing the rounds after {}, which are still needed for recovery",
                     folders_.path.string(), round.value),
         hints::put_back(folders_.path));
 }
@@ -97,7 +98,7 @@ Result<bool> FileLedger::read_rounds(Round applied, SegmentNumber from, History&
         ANEL_TRY(read_segment(**segment, applied, history));
     }
     if (history.tip.round < applied) {
-        return modified_externally(fmt::format("the ledger ends with round {}, but this node has already seen round "
+        return modified_externally(std::format("the ledger ends with round {}, but this node has already seen round "
                                                "{}, so the ledger was replaced or restored while the ring was running",
                                                history.tip.round.value, applied.value),
                                    "run anel verify, and restart this node");

@@ -1,10 +1,9 @@
 #include "ring/ledger/record.hpp"
 
-#include <fmt/format.h>
-
 #include <array>
 #include <cstddef>
 #include <cstring>
+#include <format>
 
 #include "common/base/assert.hpp"
 #include "common/files/io/bytes.hpp"
@@ -159,14 +158,14 @@ std::optional<std::string> fault_of(const RecordHeader& header, const Position& 
     if (header.magic != record_magic) return "there is no record";
     if (header.header_crc != crc_of(header)) return "the checksum of its header is wrong";
     if (header.round != before.round.value + 1) {
-        return fmt::format("it has round number {}, expected {}", header.round, before.round.value + 1);
+        return std::format("it has round number {}, expected {}", header.round, before.round.value + 1);
     }
     if (header.previous_hash != before.hash) return "its hash does not link it to the previous record";
     if (header.first != before.sequence.value + 1) {
-        return fmt::format("it begins with sequence {}, expected {}", header.first, before.sequence.value + 1);
+        return std::format("it begins with sequence {}, expected {}", header.first, before.sequence.value + 1);
     }
     if (header.output_offset != before.output_end) {
-        return fmt::format("it has output offset {}, expected {}", header.output_offset, before.output_end);
+        return std::format("it has output offset {}, expected {}", header.output_offset, before.output_end);
     }
     if (header.length > record_bytes_max || header.text_bytes > header.length || header.length % 8 != 0 ||
         record_header_bytes + header.changes_bytes + header.text_bytes > header.length ||

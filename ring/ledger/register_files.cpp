@@ -1,8 +1,6 @@
 #include "ring/ledger/register_files.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <sys/inotify.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -11,6 +9,7 @@
 #include <cerrno>
 #include <chrono>
 #include <cstring>
+#include <format>
 #include <map>
 
 #include "common/files/data_folder/errors.hpp"
@@ -20,6 +19,7 @@
 #include "common/files/users/permission_scope.hpp"
 #include "common/files/users/privilege.hpp"
 #include "common/reading/cursor.hpp"
+#include "common/text/concat.hpp"
 #include "common/text/lines.hpp"
 
 namespace anel {
@@ -33,7 +33,7 @@ constexpr std::size_t file_bytes = 512;
 constexpr auto beats_name = "beat";
 constexpr off_t beat_bytes_max = 4096;
 
-std::string left_line(Incarnation incarnation) { return fmt::format("left {:016x}\n", incarnation.value); }
+std::string left_line(Incarnation incarnation) { return std::format("left {:016x}\n", incarnation.value); }
 
 /// Whether a node holds the lock. Only write locks count, so a process with read-only access cannot pose as a node.
 bool is_locked(const File& entry) { return is_write_locked(entry, whole_file); }
@@ -75,7 +75,7 @@ Result<File> lock_entry(File file, const Folder& folder, const std::string& name
 
 std::unexpected<Error> cannot_use(const std::string& path, int error) {
     return failure(error == ENOSPC || error == EDQUOT ? ErrorCode::disk_full : ErrorCode::folder_unusable,
-                   fmt::format("{}: {}; a node needs read and write access", path, std::strerror(error)));
+                   std::format("{}: {}; a node needs read and write access", path, std::strerror(error)));
 }
 
 Result<File> open_to_write(const Folder& folder, const std::string& name) {
@@ -109,7 +109,7 @@ Result<Registrations> RegisterFiles::living_at(const Folder& anel) {
     for (NodeId node{0}; node.value < limits::nodes_max; node = node.next()) {
         all.files_[node.value] = open_entry(all.folder_, node);
         if (!all.files_[node.value].valid() && errno == EACCES)
-            return io_failure(fmt::format("open .anel/nodes/{}", node.value), errno);
+            return io_failure(std::format("open .anel/nodes/{}", node.value), errno);
     }
     return all.refresh();
 }
@@ -143,13 +143,13 @@ Result<NodeId> RegisterFiles::take_id(std::optional<NodeId> wanted) {
             env().sleep(lock_retry_interval);
         } else {
             return failure(ErrorCode::id_taken,
-                           fmt::format("id = {}: already used by a running or paused node ({}/{} shows its address)",
+                           std::format("id = {}: already used by a running or paused node ({}/{} shows its address)",
                                        name, path_, name),
                            "choose an unused id, or leave it unset to get the lowest free one");
         }
     }
     return failure(ErrorCode::id_taken,
-                   fmt::format("{} nodes are already running, which is the maximum", limits::nodes_max),
+                   std::format("{} nodes are already running, which is the maximum", limits::nodes_max),
                    "stop one of them first");
 }
 
@@ -162,7 +162,7 @@ void RegisterFiles::watch_folder() {
 Result<void> RegisterFiles::write(const File& handle, NodeId node, std::string text) const {
     text.resize(file_bytes, ' ');
     if (::pwrite(handle.fd(), text.data(), text.size(), 0) == static_cast<ssize_t>(text.size())) return {};
-    return cannot_use(fmt::format("{}/{}", path_, node.value), errno);
+    return cannot_use(std::format("{}/{}", path_, node.value), errno);
 }
 
 bool RegisterFiles::is_in_place() const {
@@ -178,7 +178,7 @@ Result<void> RegisterFiles::register_node(const Registration& own) {
     if (!is_in_place()) {
         const auto ledger = std::filesystem::path{path_}.parent_path();
         if (::access(reachable(ledger).c_str(), F_OK) != 0) {
-            return modified_externally(fmt::format("{} was removed while the ring was running", ledger.string()),
+            return modified_externally(std::format("{} was removed while the ring was running", ledger.string()),
                                        hints::adopt(ledger.parent_path(), "if it was moved, move it back; otherwise "));
         }
         auto again = ANEL_TRY(open(ledger.parent_path()));
@@ -187,8 +187,8 @@ Result<void> RegisterFiles::register_node(const Registration& own) {
     }
     const File& handle = files_[self_->value];
     const auto entry =
-        fmt::format("incarnation {:016x}\nnodes {}\nclients {}\nkey {}\nversion {}\nprotocols {}\nend\n",
-                    own.incarnation.value, own.nodes, own.clients, own.key, own.version, fmt::join(own.protocols, ","));
+        std::format("incarnation {:016x}\nnodes {}\nclients {}\nkey {}\nversion {}\nprotocols {}\nend\n",
+                    own.incarnation.value, own.nodes, own.clients, own.key, own.version, join(own.protocols, ","));
     // Skip the write only if the file still contains our entry. The folder may have been restored from a backup while
     // this node was paused.
     std::string there(entry.size(), ' ');

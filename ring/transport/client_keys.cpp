@@ -1,7 +1,8 @@
 #include "ring/transport/client_keys.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
+#include <format>
+
+#include "common/text/concat.hpp"
 
 namespace anel {
 namespace {
@@ -25,7 +26,7 @@ const KnownClient* ClientKeys::at_client_port(const std::string& key) const {
     if (status_keys.contains(key)) return &asks_for_status;
     const auto client = clients.find(key);
     if (client != clients.end()) return client->second.rights.push ? &client->second : nullptr;
-    static const KnownClient rotates{"anel rotate", {.ids = {fmt::format("{}*", rotate_prefix)}, .read = false}, true};
+    static const KnownClient rotates{"anel rotate", {.ids = {std::format("{}*", rotate_prefix)}, .read = false}, true};
     return needed && may_rotate && may_rotate(key) ? &rotates : nullptr;
 }
 
@@ -41,10 +42,10 @@ std::optional<Refusal> refusal_of_name(const KnownClient& client, BytesView requ
     if (client.only_rotates && !is_part_of_rotation(request))
         return Refusal{RejectCode::wrong_name, "this key is only allowed to rotate the output", std::move(id)};
     if (id.client_id.empty() || client.rights.may_use(id.client_id)) return std::nullopt;
-    return Refusal{RejectCode::wrong_name,
-                   fmt::format("the key of {} is limited to these client ids: {}", client.name,
-                               fmt::join(client.rights.ids, ", ")),
-                   std::move(id)};
+    return Refusal{
+        RejectCode::wrong_name,
+        std::format("the key of {} is limited to these client ids: {}", client.name, join(client.rights.ids, ", ")),
+        std::move(id)};
 }
 
 std::optional<Refusal> refusal_while_stale(BytesView request) {

@@ -1,8 +1,7 @@
 #include "ring/transport/links.hpp"
 
-#include <fmt/format.h>
-
 #include <cerrno>
+#include <format>
 
 #include "ring/transport/frames.hpp"
 #include "ring/transport/guard/guarded_port.hpp"
@@ -18,9 +17,9 @@ constexpr std::size_t link_connections_max = 17;
 
 Error bind_error_of(const zmq::error_t& error, PortRange ports) {
     if (error.num() != EADDRINUSE || ports.first == 0)
-        return {ErrorCode::io_failed, fmt::format("it cannot open a link port ({})", error.what())};
-    return {ErrorCode::address_in_use, fmt::format("no link port is free in {}-{}", ports.first, ports.last),
-            fmt::format("widen ANEL_LINK_PORTS to at least {} free ports per node, and restart the nodes",
+        return {ErrorCode::io_failed, std::format("it cannot open a link port ({})", error.what())};
+    return {ErrorCode::address_in_use, std::format("no link port is free in {}-{}", ports.first, ports.last),
+            std::format("widen ANEL_LINK_PORTS to at least {} free ports per node, and restart the nodes",
                         link_ports_per_node)};
 }
 

@@ -1,6 +1,5 @@
 #include "ring/transport/sockets.hpp"
 
-#include <fmt/format.h>
 #include <linux/tcp.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -13,6 +12,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <ctime>
+#include <format>
 
 #include "common/base/assert.hpp"
 #include "common/base/random_number.hpp"
@@ -177,7 +177,7 @@ std::uint16_t listen_at(Socket& socket, const Endpoint& at) {
 
 std::unexpected<Error> cannot_listen(std::string_view where, const zmq::error_t& error) {
     return failure(error.num() == EADDRINUSE ? ErrorCode::address_in_use : ErrorCode::bad_configuration,
-                   fmt::format("cannot listen on {}: {}", where, error.what()),
+                   std::format("cannot listen on {}: {}", where, error.what()),
                    error.num() == EADDRINUSE ? "" : "check ANEL_BIND and the port");
 }
 

@@ -7,7 +7,7 @@ endif()
 add_executable(bench_load EXCLUDE_FROM_ALL load/main.cpp load/meter.cpp load/conversation.cpp load/redis.cpp load/nats.cpp
                load/etcd.cpp load/anel.cpp load/library.cpp load/processes.cpp load/flock.cpp load/bulk.cpp
                load/reader_latency.cpp load/gateway.cpp load/floor.cpp load/hiredis.cpp load/sqlite.cpp)
-target_link_libraries(bench_load PRIVATE anel_client anel_common PkgConfig::zmq fmt::fmt Boost::program_options
+target_link_libraries(bench_load PRIVATE anel_client anel_common PkgConfig::zmq Boost::program_options
                                          nlohmann_json::nlohmann_json Threads::Threads)
 find_library(HIREDIS_LIBRARY hiredis)
 if(HIREDIS_LIBRARY)
@@ -21,7 +21,7 @@ if(SQLITE_LIBRARY)
 endif()
 
 add_executable(bench_events EXCLUDE_FROM_ALL events.cpp)
-target_link_libraries(bench_events PRIVATE anel_flags fmt::fmt)
+target_link_libraries(bench_events PRIVATE anel_flags)
 
 add_library(slow_syncs MODULE EXCLUDE_FROM_ALL slow_syncs.c)
 set_target_properties(slow_syncs PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} PREFIX "" UNITY_BUILD OFF)

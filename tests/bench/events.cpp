@@ -1,13 +1,16 @@
 // `bench_events COUNT DAY` prints one day of audit events as JSON lines, of about 750 bytes on average.
 // Three encoders have written them, so many have spaces or escapes. A few of the 200,000 users cause most of them.
 // The same arguments give the same events.
-#include <fmt/format.h>
 
 #include <array>
 #include <bit>
 #include <cmath>
+#include <format>
+#include <print>
 #include <random>
 #include <string>
+
+#include "common/base/print_error.hpp"
 
 namespace {
 
@@ -51,7 +54,7 @@ std::string as_written_by(Encoder encoder, std::string_view compact) {
             unsigned point = byte & 0x7fU >> length;
             for (int tail = 1; tail < length; ++tail)
                 point = point << 6U | (static_cast<unsigned char>(compact[++at]) & 0x3fU);
-            text += fmt::format("\\u{:04x}", point);
+            text += std::format("\\u{:04x}", point);
             continue;
         }
         if (byte == '/' && encoder == Encoder::php) text += '\\';
@@ -73,20 +76,20 @@ public:
         const auto address = user * 40'503;
         const auto* resource = any_of(resources);
         const auto id = below(5'000'000);
-        auto event = fmt::format(R"({{"id":"{:08x}-{:04x}-4{:03x}-b{:03x}-{:012x}",)", below(1ULL << 32U),
+        auto event = std::format(R"({{"id":"{:08x}-{:04x}-4{:03x}-b{:03x}-{:012x}",)", below(1ULL << 32U),
                                  below(1 << 16), below(1 << 12), below(1 << 12), below(1ULL << 48U));
-        event += fmt::format(R"("time":"2026-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z",)", day_ / 28 % 12 + 1,
+        event += std::format(R"("time":"2026-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z",)", day_ / 28 % 12 + 1,
                              day_ % 28 + 1, ms / 3'600'000, ms / 60'000 % 60, ms / 1000 % 60, ms % 1000);
-        event += fmt::format(R"("action":"{}.{}","outcome":"{}",)", resource, any_of(actions),
+        event += std::format(R"("action":"{}.{}","outcome":"{}",)", resource, any_of(actions),
                              below(30) == 0 ? "denied" : "success");
-        event += fmt::format(R"("actor":{{"type":"user","id":"u{0:07}","name":"{2}","email":"{1}{0}@example.org"}},)",
+        event += std::format(R"("actor":{{"type":"user","id":"u{0:07}","name":"{2}","email":"{1}{0}@example.org"}},)",
                              user, people[user % people.size()], names[user % names.size()]);
-        event += fmt::format(R"("resource":{{"type":"{}","id":{}}},"source":{{"ip":"10.{}.{}.{}")", resource, id,
+        event += std::format(R"("resource":{{"type":"{}","id":{}}},"source":{{"ip":"10.{}.{}.{}")", resource, id,
                              address / 65'536 % 256, address / 256 % 256, address % 256);
         if (below(100) < 85) {
-            event += fmt::format(R"(,"user_agent":"{}"}},"request":{{"method":"POST","path":"/api/v1/{}s/{}",)",
+            event += std::format(R"(,"user_agent":"{}"}},"request":{{"method":"POST","path":"/api/v1/{}s/{}",)",
                                  browsers[user % browsers.size()], resource, id);
-            event += fmt::format(R"("trace_id":"{:016x}{:016x}","duration_ms":{})", random_(), random_(), below(300));
+            event += std::format(R"("trace_id":"{:016x}{:016x}","duration_ms":{})", random_(), random_(), below(300));
         }
         return as_written_by(static_cast<Encoder>(below(3)), event + R"(},"changes":[)" + changes() + "]}");
     }
@@ -94,7 +97,7 @@ public:
 private:
     std::uint64_t below(std::uint64_t end) { return random_() % end; }
     const char* any_of(const auto& list) { return list[below(list.size())]; }
-    std::string amount() { return fmt::format("{}.{:02}", below(2000), below(100)); }
+    std::string amount() { return std::format("{}.{:02}", below(2000), below(100)); }
 
     std::string changes() {
         const auto kind = below(100);
@@ -102,7 +105,7 @@ private:
         for (auto left = kind < 40 ? 0 : kind < 85 ? 1 + below(8) : 9 + below(16); left > 0; --left) {
             const bool is_amount = below(3) == 0;
             const auto value = [&] { return is_amount ? amount() : any_of(values); };
-            list += fmt::format(R"({{"field":"{}","old":"{}","new":"{}"}}{})", is_amount ? "amount" : any_of(fields),
+            list += std::format(R"({{"field":"{}","old":"{}","new":"{}"}}{})", is_amount ? "amount" : any_of(fields),
                                 value(), value(), left > 1 ? "," : "");
         }
         return list;
@@ -116,10 +119,10 @@ private:
 
 int main(int argc, char** argv) {
     if (argc != 3) {
-        fmt::print(stderr, "usage: bench_events COUNT DAY\n");
+        print_error("usage: bench_events COUNT DAY\n");
         return 2;
     }
     const std::uint64_t count = std::stoull(argv[1]);
     Events events{std::stoull(argv[2])};
-    for (std::uint64_t done = 0; done < count; ++done) fmt::print("{}\n", events.next(done * 86'400'000 / count));
+    for (std::uint64_t done = 0; done < count; ++done) std::print("{}\n", events.next(done * 86'400'000 / count));
 }

@@ -11,7 +11,7 @@ add_library(simulation STATIC
   judge/judge_retention.cpp judge/judge_rounds.cpp judge/log_watch.cpp
   system/fiber.cpp system/kernel.cpp system/kernel_calls.cpp system/servers.cpp
   stories.cpp workers.cpp world.cpp)
-target_link_libraries(simulation PUBLIC anel_common ring_core ring_ledger simulated_disk trace_text fmt::fmt
+target_link_libraries(simulation PUBLIC anel_common ring_core ring_ledger simulated_disk trace_text
                                  PRIVATE ring_driver ring_extras ring_replication Boost::context
                                          PkgConfig::xxhash PkgConfig::zstd_of_judge)
 

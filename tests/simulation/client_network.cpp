@@ -1,9 +1,8 @@
 #include "tests/simulation/client_network.hpp"
 
-#include <fmt/format.h>
-
 #include <charconv>
 #include <cstring>
+#include <format>
 
 namespace anel::simulation {
 namespace {
@@ -39,7 +38,7 @@ void ClientNetwork::send(LineNumber number, Blob frame, const Blob& options) {
         const auto life = life_of_(node);
         if (!life || number <= lost_up_to_) return;
         // A DEALER connects again by itself; the ROUTER of the next life gives it another routing id.
-        arrive_(node, ClientArrived{{fmt::format("{}.{}", number, *life), envelope},
+        arrive_(node, ClientArrived{{std::format("{}.{}", number, *life), envelope},
                                     frame,
                                     Sender::at(std::to_string(number)),
                                     0,
@@ -55,7 +54,7 @@ void ClientNetwork::sleep(NodeId node, Blob frame) {
         if (!life || line <= lost_up_to_) return;
         world_.strike(Fault::hello_slept);
         arrive_(node,
-                ClientArrived{{fmt::format("{}.{}", line, *life), {}}, frame, Sender::at(fmt::format("{}", line))});
+                ClientArrived{{std::format("{}.{}", line, *life), {}}, frame, Sender::at(std::format("{}", line))});
     });
 }
 

@@ -1,6 +1,6 @@
 #include "tests/simulation/host.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/base/try.hpp"
 #include "tests/traces/print.hpp"
@@ -41,9 +41,9 @@ void Host::start() {
     set_clock();
     world_.count("starts");
     world_.tell(
-        [&] { return fmt::format("node {} starts, life {}, incarnation {}", self_.value, life_, incarnation_.value); });
+        [&] { return std::format("node {} starts, life {}, incarnation {}", self_.value, life_, incarnation_.value); });
     program_ = &kernel_.spawn(
-        fmt::format("node {}", self_.value), *station_, Program::Role::node, [this] { live(); }, [this] { ended(); });
+        std::format("node {}", self_.value), *station_, Program::Role::node, [this] { live(); }, [this] { ended(); });
 }
 
 void Host::set_clock() {
@@ -170,7 +170,7 @@ Result<void> Host::run_cycle() {
 void Host::pause() {
     if (paused_until_) return;
     world_.strike(Fault::paused);
-    world_.tell([&] { return fmt::format("node {} pauses, because its disk is full or has hung", self_.value); });
+    world_.tell([&] { return std::format("node {} pauses, because its disk is full or has hung", self_.value); });
     paused_until_ = world_.now() + world_.random.between(1ms, 1000ms);
     driver_->leave_now();
 }
@@ -186,14 +186,14 @@ Actions Host::step_core(const Input& input) {
     // Frames of a long pause arrive at once; a step that causes itself does not end.
     if (++inputs_this_instant_ > 20'000) {
         throw Violation{
-            fmt::format("node {} takes inputs without end in one instant, the last is {}", self_.value, print(input))};
+            std::format("node {} takes inputs without end in one instant, the last is {}", self_.value, print(input))};
     }
     world_.trace.mix(static_cast<std::uint64_t>(world_.now().count()) << 12U | self_.value << 6U | input.index());
     world_.tell([&] {
         const auto text = print(input);
         // A line of a trace can be fed to a node again, as it stands.
         if (print(traces::input_of(traces::Term::parse(text))) != text) throw Violation{"the trace language: " + text};
-        return fmt::format("node {} <- {}", self_.value, text);
+        return std::format("node {} <- {}", self_.value, text);
     });
     const auto now = clock_.read(world_.now());
     auto actions = node_->step(input, now);

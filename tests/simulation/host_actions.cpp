@@ -1,5 +1,6 @@
 // Performs the actions that a simulated node's core returns.
-#include <fmt/format.h>
+
+#include <format>
 
 #include "ring/transport/wire_form.hpp"
 #include "tests/simulation/host.hpp"
@@ -19,7 +20,7 @@ ActionOutcome Host::perform(Action& action) {
     } else if (world_.fault(world_.plan.crash_at_action, Fault::killed_between_actions)) {
         kernel_.exit("between two actions");
     }
-    world_.tell([&] { return fmt::format("node {} -> {}", self_.value, print(action)); });
+    world_.tell([&] { return std::format("node {} -> {}", self_.value, print(action)); });
     std::optional<Input> outcome;
     std::visit(Overloaded{
                    [&](SendControl& send) { perform_send(send); },

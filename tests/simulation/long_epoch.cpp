@@ -1,5 +1,6 @@
 // Simulates a healthy ring that stays in one epoch for months, and checks that nothing grows except the output.
-#include <fmt/format.h>
+
+#include <format>
 
 #include "tests/simulation/simulation.hpp"
 
@@ -19,7 +20,7 @@ void Simulation::run_months(std::uint64_t rounds) {
         run_until(world_.now() + 100ms);
         // Clients come and go for ever; none says bye.
         for (auto& client : clients_) {
-            if (client->at_rest()) client->restart(fmt::format("g{}", newcomers++));
+            if (client->at_rest()) client->restart(std::format("g{}", newcomers++));
         }
         if (before != judge_.newest()) last_round_at = world_.now();
         if (world_.now() > last_round_at + 10s) {
@@ -42,17 +43,17 @@ void Simulation::run_months(std::uint64_t rounds) {
     hosts_.front()->start();
     run_until(world_.now() + 1s);
     if (hosts_.front()->rounds_read() > 3 * world_.plan.config.checkpoint_rounds) {
-        throw Violation{fmt::format("a start reads {} records", hosts_.front()->rounds_read())};
+        throw Violation{std::format("a start reads {} records", hosts_.front()->rounds_read())};
     }
 }
 
 void Simulation::check_bounds() {
     const auto& config = world_.plan.config;
     const auto bound = [this](std::string_view what, std::uint64_t value, std::uint64_t limit) {
-        auto& highest = world_.counts[fmt::format("highest: {} (at most {})", what, limit)];
+        auto& highest = world_.counts[std::format("highest: {} (at most {})", what, limit)];
         highest = std::max(highest, value);
         if (value > limit) {
-            throw Violation{fmt::format("after {} rounds: {} is {}, at most {} is right", judge_.newest().value, what,
+            throw Violation{std::format("after {} rounds: {} is {}, at most {} is right", judge_.newest().value, what,
                                         value, limit)};
         }
     };

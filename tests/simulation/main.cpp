@@ -1,15 +1,17 @@
 // The `simulate` command runs one simulation per seed, and prints each failure with a command that reproduces it.
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <malloc.h>
 
 #include <atomic>
+#include <format>
 #include <optional>
+#include <print>
 #include <sstream>
 #include <thread>
 
+#include "common/base/print_error.hpp"
 #include "common/cli/arguments.hpp"
 #include "common/os/log.hpp"
+#include "common/text/concat.hpp"
 #include "tests/simulation/simulation.hpp"
 #include "tests/simulation/stories.hpp"
 #include "tests/simulation/workers.hpp"
@@ -65,22 +67,22 @@ public:
         for (const auto& [name, count] : verdict.counts) counts_[name] += count;
         for (std::size_t kind = 0; kind < fault_kinds; ++kind) struck_[kind] += verdict.struck[kind];
         if (options_.verbose || !verdict.ok()) {
-            fmt::print("seed {}: {} after {} ms, {}\n", verdict.seed, verdict.ok() ? "kept" : "BROKEN",
+            std::print("seed {}: {} after {} ms, {}\n", verdict.seed, verdict.ok() ? "kept" : "BROKEN",
                        verdict.ended.count() / 1000, describe(plan_of(verdict.seed, options_.range())));
         }
         if (!verdict.ok()) fail(verdict.seed, verdict.broken);
         std::fflush(stdout);
     }
     [[nodiscard]] std::string for_parent() const {
-        auto text = fmt::format("{} {}\n", failed_, fmt::join(struck_, " "));
-        for (const auto& [name, count] : counts_) text += fmt::format("{} {}\n", count, name);
+        auto text = std::format("{} {}\n", failed_, join(struck_, " "));
+        for (const auto& [name, count] : counts_) text += std::format("{} {}\n", count, name);
         return text;
     }
 
     /// In the parent.
     void add(const WorkerResult& worker) {
         if (worker.exit_code != 0) {
-            fail(worker.seed, fmt::format("a worker ended with code {}, and its counts are lost", worker.exit_code));
+            fail(worker.seed, std::format("a worker ended with code {}, and its counts are lost", worker.exit_code));
         }
         std::istringstream text{worker.text};
         std::uint64_t number = 0;
@@ -90,20 +92,20 @@ public:
     }
     [[nodiscard]] int finish() {
         const auto seeds = counts_["worlds"];
-        fmt::print("{} seeds, {} broken;", seeds, failed_);
-        for (const auto& [name, count] : counts_) fmt::print(" {}: {},", name, count);
-        fmt::print("\nfaults:");
+        std::print("{} seeds, {} broken;", seeds, failed_);
+        for (const auto& [name, count] : counts_) std::print(" {}: {},", name, count);
+        std::print("\nfaults:");
         for (std::size_t kind = 0; kind < fault_kinds; ++kind) {
-            fmt::print(" {}: {},", name_of(Fault{kind}), struck_[kind]);
+            std::print(" {}: {},", name_of(Fault{kind}), struck_[kind]);
         }
-        fmt::print("\n");
+        std::print("\n");
         return failed_ == 0 && was_active(seeds) && !is_told_to_stop() ? 0 : 1;
     }
 
 private:
     void fail(std::uint64_t seed, const std::string& why) {
         ++failed_;
-        fmt::print("  {}\n  replay: simulate --seed {} --nodes {} --faults {} --trace\n", why, seed, options_.nodes,
+        std::print("  {}\n  replay: simulate --seed {} --nodes {} --faults {} --trace\n", why, seed, options_.nodes,
                    options_.faults);
     }
 
@@ -113,7 +115,7 @@ private:
             const auto found = counts_.find(name);
             const auto count = found == counts_.end() ? 0 : found->second;
             if (count < wanted)
-                fmt::print("too little happened: {} is {}, at least {} is wanted\n", name, count, wanted);
+                std::print("too little happened: {} is {}, at least {} is wanted\n", name, count, wanted);
             return count >= wanted;
         };
         bool active = at_least("worlds", 1) && at_least("acked messages", seeds * 5) && at_least("rounds", seeds * 3) &&
@@ -121,7 +123,7 @@ private:
         for (std::size_t kind = 0; kind < fault_kinds; ++kind) {
             const bool is_needed = options_.every_kind || name_of(Fault{kind}) == options_.needs;
             if (!is_needed || struck_[kind] > 0) continue;
-            fmt::print("too little happened: no fault of the kind '{}'\n", name_of(Fault{kind}));
+            std::print("too little happened: no fault of the kind '{}'\n", name_of(Fault{kind}));
             active = false;
         }
         return active;
@@ -177,16 +179,16 @@ void print_line(const std::string& line) {
 
 int run_single(const Options& options) {
     const auto range = options.range();
-    fmt::print("seed {}: {}\n", *options.seed, describe(plan_of(*options.seed, range)));
+    std::print("seed {}: {}\n", *options.seed, describe(plan_of(*options.seed, range)));
     std::function<void(const std::string&)> sink;
     if (options.trace || !options.calls.empty()) sink = print_line;
     const bool is_number = options.calls.find_first_not_of("0123456789") == std::string::npos;
     const auto verdict = run_seed(*options.seed, range, sink, (is_number ? "node " : "") + options.calls);
-    fmt::print("{}, hash {:016x}\n", verdict.ok() ? "every promise was kept" : "BROKEN: " + verdict.broken,
+    std::print("{}, hash {:016x}\n", verdict.ok() ? "every promise was kept" : "BROKEN: " + verdict.broken,
                verdict.hash);
-    for (const auto& [name, count] : verdict.counts) fmt::print("  {}: {}\n", name, count);
+    for (const auto& [name, count] : verdict.counts) std::print("  {}: {}\n", name, count);
     for (std::size_t kind = 0; kind < fault_kinds; ++kind) {
-        if (verdict.struck[kind] > 0) fmt::print("  fault '{}': {}\n", name_of(Fault{kind}), verdict.struck[kind]);
+        if (verdict.struck[kind] > 0) std::print("  fault '{}': {}\n", name_of(Fault{kind}), verdict.struck[kind]);
     }
     return verdict.ok() ? 0 : 1;
 }
@@ -200,26 +202,26 @@ bool is_kind(std::string_view name) {
 
 /// A line for each kind of fault.
 int print_kinds() {
-    for (std::size_t kind = 0; kind < fault_kinds; ++kind) fmt::print("{}\n", name_of(Fault{kind}));
+    for (std::size_t kind = 0; kind < fault_kinds; ++kind) std::print("{}\n", name_of(Fault{kind}));
     return 0;
 }
 
 int run_long_epoch(const Options& options) {
     const auto verdict = run_months(options.seed.value_or(1), options.months);
-    fmt::print("{}\n", verdict.ok() ? "everything stayed bounded" : "BROKEN: " + verdict.broken);
-    for (const auto& [name, count] : verdict.counts) fmt::print("  {}: {}\n", name, count);
+    std::print("{}\n", verdict.ok() ? "everything stayed bounded" : "BROKEN: " + verdict.broken);
+    for (const auto& [name, count] : verdict.counts) std::print("  {}: {}\n", name, count);
     return verdict.ok() ? 0 : 1;
 }
 
 int tell_story(const Options& options) {
     const auto verdict = run_story(options.story, options.seed, print_line);
     if (verdict.ok()) return 0;
-    fmt::print(stderr, "simulate: {}; the stories are: {}\n", verdict.broken, fmt::join(story_names(), ", "));
+    print_error("simulate: {}; the stories are: {}\n", verdict.broken, join(story_names(), ", "));
     return 1;
 }
 
 int refuse(const std::string& why) {
-    fmt::print(stderr, "simulate: {}\n", why);
+    print_error("simulate: {}\n", why);
     return 2;
 }
 
@@ -253,7 +255,7 @@ int main(int argc, char** argv) {
     const auto request = anel::parse_arguments(table, std::vector<std::string>{argv + 1, argv + argc});
     if (!request) return refuse(request.error().message());
     if (*request == anel::Request::help) {
-        fmt::print("Simulates whole rings with faults, each from one seed.\n{}", anel::options_help("simulate", table));
+        std::print("Simulates whole rings with faults, each from one seed.\n{}", anel::options_help("simulate", table));
         return 0;
     }
     anel::silence_log();

@@ -1,6 +1,6 @@
 #include "tests/simulation/network.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 namespace anel::simulation {
 
@@ -103,7 +103,7 @@ std::string Network::bind(Process process, LinkId link) {
     endpoint->node = node_of(process);
     endpoint->link = link;
     // Not unique between lives of a node, as ports are not: the core has to notice a wrong peer by itself.
-    endpoint->address = fmt::format("sim:{}:{}", process.value, link.value);
+    endpoint->address = std::format("sim:{}:{}", process.value, link.value);
     endpoints_[{process, link}] = endpoint;
     bound_[endpoint->address] = endpoint;
     if (world_.fault(world_.plan.stranger)) {

@@ -1,6 +1,6 @@
 #include "tests/simulation/simulation.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 namespace anel::simulation {
 
@@ -20,7 +20,7 @@ Simulation::Simulation(std::uint64_t seed, const Plan& plan, std::function<void(
                 }} {
     add_station("shared");
     const bool needs_machines = plan.config.remote_ledger || plan.migrate_mean > Duration{0};
-    for (std::uint64_t id = 0; needs_machines && id < plan.nodes; ++id) add_station(fmt::format("machine{}", id));
+    for (std::uint64_t id = 0; needs_machines && id < plan.nodes; ++id) add_station(std::format("machine{}", id));
     cluster_.servers.appended = [this] {
         cluster_.log.read_new_entries();
         operator_.log_has_grown();
@@ -41,14 +41,14 @@ Simulation::Simulation(std::uint64_t seed, const Plan& plan, std::function<void(
     };
     for (std::size_t index = 0; index < plan.clients; ++index) {
         const bool rotates = plan.client_rotates && index + 1 == plan.clients;
-        const auto id = fmt::format("{}c{}", rotates ? rotate_prefix : "", index);
+        const auto id = std::format("{}c{}", rotates ? rotate_prefix : "", index);
         clients_.push_back(std::make_unique<Client>(world_, client_network_, judge_, id, id));
     }
     for (std::size_t index = 0; index < plan.text_clients; ++index) {
         text_clients_.push_back(
-            std::make_unique<TextClient>(world_, client_network_, judge_, fmt::format("t{}", index)));
+            std::make_unique<TextClient>(world_, client_network_, judge_, std::format("t{}", index)));
         keyed_clients_.push_back(
-            std::make_unique<KeyedClient>(world_, client_network_, judge_, fmt::format("k{}", index)));
+            std::make_unique<KeyedClient>(world_, client_network_, judge_, std::format("k{}", index)));
     }
     if (plan.rival) rival_ = std::make_unique<Client>(world_, client_network_, judge_, "c0", "rival");
 }
@@ -200,11 +200,11 @@ std::string Simulation::describe_stuck() const {
     for (std::size_t id = 0; id < hosts_.size(); ++id) {
         const auto& host = *hosts_[id];
         if (!host.alive()) {
-            text += fmt::format("\n    node {}: {}", id, host.started() ? "starts" : "dead");
+            text += std::format("\n    node {}: {}", id, host.started() ? "starts" : "dead");
             continue;
         }
         const auto status = host.node()->status();
-        text += fmt::format("\n    node {}: {}{} epoch {} members {} round {} durable {} pending {}{}{}", id,
+        text += std::format("\n    node {}: {}{} epoch {} members {} round {} durable {} pending {}{}{}", id,
                             name_of(status.phase), host.frozen() ? " (frozen)" : "",
                             status.view ? status.view->epoch.value : 0, status.view ? status.view->members.size() : 0,
                             status.tip.round.value, status.durable.value, status.pending_messages,
@@ -217,7 +217,7 @@ void Simulation::liveness_phase() {
     const auto end = world_.now() + world_.plan.liveness_bound;
     while (!all_done() && !world_.events.empty() && world_.events.next_time() <= end) world_.events.run_one();
     if (!all_done()) {
-        throw Violation{fmt::format("liveness: not everything is acked {} s after the last fault{}",
+        throw Violation{std::format("liveness: not everything is acked {} s after the last fault{}",
                                     world_.plan.liveness_bound.count() / 1'000'000, describe_stuck())};
     }
     world_.counts["healed after ms, sum"] +=
@@ -233,7 +233,7 @@ void Simulation::idle_phase() {
         if (host->removed()) continue;
         if (!host->alive() || host->node()->status().phase != Phase::operational ||
             host->node()->status().view->members.size() != world_.nodes.size()) {
-            throw Violation{fmt::format("liveness: the ring is not whole again{}", describe_stuck())};
+            throw Violation{std::format("liveness: the ring is not whole again{}", describe_stuck())};
         }
     }
     auto tokens = world_.counts["tokens"];
@@ -248,10 +248,10 @@ void Simulation::idle_phase() {
     }
     if (world_.counts["tokens"] != tokens) {
         throw Violation{
-            fmt::format("liveness: an idle ring does not park: {} tokens in 2 s", world_.counts["tokens"] - tokens)};
+            std::format("liveness: an idle ring does not park: {} tokens in 2 s", world_.counts["tokens"] - tokens)};
     }
     if (world_.counts["inputs"] - inputs > 40 * hosts_.size()) {
-        throw Violation{fmt::format("liveness: an idle ring takes {} inputs in 2 s", world_.counts["inputs"] - inputs)};
+        throw Violation{std::format("liveness: an idle ring takes {} inputs in 2 s", world_.counts["inputs"] - inputs)};
     }
 }
 
@@ -269,7 +269,7 @@ void Simulation::check_agreement() {
         const auto snapshot = hosts_[id]->node()->snapshot();
         if (snapshot.round != newest) {
             throw Violation{
-                fmt::format("node {} knows {} rounds, the ledger has {}", id, snapshot.round.value, newest.value)};
+                std::format("node {} knows {} rounds, the ledger has {}", id, snapshot.round.value, newest.value)};
         }
         judge_.snapshot_taken(NodeId{id}, snapshot);
         if (cluster_.has_log()) cluster_.station_of(NodeId{id}).folder->check_end();

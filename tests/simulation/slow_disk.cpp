@@ -1,5 +1,6 @@
 // Checks that the ring makes progress when every sync is slow, within the bounds in docs/internals/design.md, section 2.
-#include <fmt/format.h>
+
+#include <format>
 
 #include "tests/simulation/simulation.hpp"
 
@@ -47,12 +48,12 @@ void Simulation::run_slow_disk() {
 }
 
 void Simulation::add_visitor(std::string_view prefix) {
-    const auto id = fmt::format("{}v{}", prefix, clients_.size());
+    const auto id = std::format("{}v{}", prefix, clients_.size());
     clients_.emplace_back(std::make_unique<Client>(world_, client_network_, judge_, id, id))->start();
 }
 
 void Simulation::expect_acks(std::string_view after, Duration bound) {
-    world_.tell([&] { return fmt::format("--- {}", after); });
+    world_.tell([&] { return std::format("--- {}", after); });
     std::vector<SimTime> acked_at(world_.plan.clients, world_.now());
     for (const auto end = world_.now() + 2 * bound + world_.random.between(0us, bound / 2); world_.now() < end;) {
         world_.events.after(100ms, [] {});  // time advances only with events
@@ -62,7 +63,7 @@ void Simulation::expect_acks(std::string_view after, Duration bound) {
                 acked_at[index] = world_.now();
                 clients_[index]->send_one_more();
             } else if (world_.now() > acked_at[index] + bound) {
-                throw Violation{fmt::format("liveness: with syncs of {} ms, client {} got no ack for {} ms after {}{}",
+                throw Violation{std::format("liveness: with syncs of {} ms, client {} got no ack for {} ms after {}{}",
                                             world_.slow_sync / 1ms, index, bound / 1ms, after, describe_stuck())};
             }
         }

@@ -1,8 +1,7 @@
 #include "tests/simulation/stories.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "tests/simulation/clients/story_client.hpp"
 
@@ -35,7 +34,7 @@ public:
         }
         // The first node last: the token comes to rest there.
         for (std::size_t index = clients_.size(); index-- > 0;) {
-            clients_[index]->say(fmt::format("good morning {}", greetings_++));
+            clients_[index]->say(std::format("good morning {}", greetings_++));
             rest();
         }
         world_.tell([] { return "--- the picture begins"; });
@@ -78,7 +77,7 @@ public:
     /// What stands on the volume, for people.
     void tell_volume() {
         world_.tell([&] {
-            return fmt::format("volume: round {}, durable {}, output.txt has {} bytes",
+            return std::format("volume: round {}, durable {}, output.txt has {} bytes",
                                simulation_.judge_.newest().value, simulation_.judge_.durable().value,
                                simulation_.cluster_.kernel.disk.find("shared/data/output.txt")->bytes.size());
         });
@@ -240,7 +239,7 @@ Verdict run_story(std::string_view name, std::optional<std::uint64_t> seed,
         return verdict;
     }
     Verdict unknown;
-    unknown.broken = fmt::format("there is no story '{}'", name);
+    unknown.broken = std::format("there is no story '{}'", name);
     return unknown;
 }
 

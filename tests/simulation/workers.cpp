@@ -1,6 +1,5 @@
 #include "tests/simulation/workers.hpp"
 
-#include <fmt/format.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -11,6 +10,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <format>
 #include <fstream>
 #include <sstream>
 
@@ -60,14 +60,14 @@ std::vector<WorkerResult> run_workers(unsigned count, const std::function<int(st
     for (unsigned number = 0; number < count; ++number) {
         noted_seed = &shared_by_workers<std::uint64_t>();
         workers.emplace_back(::fork(), noted_seed);
-        if (workers.back().first == 0) be_worker(fmt::format("{}/{}", scratch, number), work);
+        if (workers.back().first == 0) be_worker(std::format("{}/{}", scratch, number), work);
     }
     std::vector<WorkerResult> results;
     for (const auto& [worker, seed] : workers) {
         int status = 0;
         const bool has_ended = worker > 0 && ::waitpid(worker, &status, 0) == worker;
         std::ostringstream text;
-        text << std::ifstream{fmt::format("{}/{}.txt", scratch, results.size())}.rdbuf();
+        text << std::ifstream{std::format("{}/{}.txt", scratch, results.size())}.rdbuf();
         results.push_back({!has_ended          ? 2
                            : WIFEXITED(status) ? WEXITSTATUS(status)
                                                : 128 + WTERMSIG(status),

@@ -1,12 +1,12 @@
 #include "tests/simulation/world.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 namespace anel::simulation {
 
 std::string World::stamp() const {
     const auto us = now().count();
-    return fmt::format("{:>4}.{:06} ", us / 1'000'000, us % 1'000'000);
+    return std::format("{:>4}.{:06} ", us / 1'000'000, us % 1'000'000);
 }
 
 }  // namespace anel::simulation

@@ -1,6 +1,6 @@
 # The trace language, which the simulator also uses, and the traces, each of which drives a single node.
 add_library(trace_text STATIC term.cpp print.cpp print_values.cpp parse.cpp)
-target_link_libraries(trace_text PUBLIC anel_common ring_core fmt::fmt)
+target_link_libraries(trace_text PUBLIC anel_common ring_core)
 
 add_executable(trace_runner runner.cpp)
 target_link_libraries(trace_runner PRIVATE trace_text ring_core)

@@ -1,5 +1,6 @@
 // Parses a node's inputs from the trace language.
-#include <fmt/format.h>
+
+#include <format>
 
 #include "tests/traces/terms.hpp"
 
@@ -105,7 +106,7 @@ Connection connection_of(std::string text) {
 }
 
 [[noreturn]] void unknown(std::string_view what, const Term& term) {
-    throw BadTrace{fmt::format("unknown {}: {}", what, term.print())};
+    throw BadTrace{std::format("unknown {}: {}", what, term.print())};
 }
 
 }  // namespace
@@ -116,7 +117,7 @@ SuspectReason reason_named(std::string_view name) {
           SuspectReason::epoch_must_end, SuspectReason::link_failed, SuspectReason::start_overdue}) {
         if (name_of(reason) == name) return reason;
     }
-    throw BadTrace{fmt::format("unknown reason: {}", name)};
+    throw BadTrace{std::format("unknown reason: {}", name)};
 }
 
 Control control_of(const Term& term) {

@@ -8,13 +8,15 @@
 //   wait ms=300        time goes on; then the node is ticked as often as it asked for
 //   sleep ms=300       time goes on and the node does not run
 // ANEL_REWRITE=1 writes what really followed into the file.
-#include <fmt/format.h>
 
 #include <cstdlib>
+#include <format>
 #include <fstream>
 #include <iostream>
+#include <print>
 #include <sstream>
 
+#include "common/base/print_error.hpp"
 #include "ring/core/node.hpp"
 #include "tests/traces/print.hpp"
 #include "tests/traces/terms.hpp"
@@ -57,7 +59,7 @@ public:
     void begin_block() { ticks_ = 0; }
     [[nodiscard]] std::string state() const {
         const auto status = node_->status();
-        return fmt::format("= {}{}{}\n", name_of(status.phase), status.holder ? " holder" : "",
+        return std::format("= {}{}{}\n", name_of(status.phase), status.holder ? " holder" : "",
                            status.parked ? " parked" : "");
     }
 
@@ -131,7 +133,7 @@ int compare(const std::string& wanted, const std::string& made) {
         const bool more_right = static_cast<bool>(std::getline(right, real));
         if (!more_left && !more_right) return 0;
         if (more_left && more_right && expected == real) continue;
-        fmt::print("line {}\n  expected: {}\n  followed: {}\n", line, more_left ? expected : "(the end)",
+        std::print("line {}\n  expected: {}\n  followed: {}\n", line, more_left ? expected : "(the end)",
                    more_right ? real : "(the end)");
         return 1;
     }
@@ -141,7 +143,7 @@ int compare(const std::string& wanted, const std::string& made) {
 
 int main(int argc, char** argv) {
     if (argc != 2) {
-        fmt::print(stderr, "usage: trace_runner FILE.trace\n");
+        print_error("usage: trace_runner FILE.trace\n");
         return 2;
     }
     std::ifstream file{argv[1]};
@@ -156,7 +158,7 @@ int main(int argc, char** argv) {
         }
         return compare(text.str(), made);
     } catch (const std::exception& bad) {
-        fmt::print("{}: {}\n", argv[1], bad.what());
+        std::print("{}: {}\n", argv[1], bad.what());
         return 1;
     }
 }

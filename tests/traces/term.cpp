@@ -1,8 +1,7 @@
 #include "tests/traces/term.hpp"
 
-#include <fmt/format.h>
-
 #include <charconv>
+#include <format>
 
 namespace anel::traces {
 
@@ -18,7 +17,7 @@ Integer parse_integer(std::string_view text) {
     Integer value{};
     const auto read = std::from_chars(text.data(), text.data() + text.size(), value);
     if (read.ec != std::errc{} || read.ptr != text.data() + text.size()) {
-        throw BadTrace{fmt::format("'{}' is not a number", text)};
+        throw BadTrace{std::format("'{}' is not a number", text)};
     }
     return value;
 }
@@ -52,7 +51,7 @@ const Term* Term::find(std::string_view key) const {
 
 const Term& Term::at(std::string_view key) const {
     if (const auto* found = find(key)) return *found;
-    throw BadTrace{fmt::format("'{}' is missing in '{}'", key, print())};
+    throw BadTrace{std::format("'{}' is missing in '{}'", key, print())};
 }
 
 std::uint64_t Term::number(std::string_view key) const {
@@ -89,8 +88,8 @@ std::string Term::print() const {
         text = "\"";
         for (const char letter : head_) {
             const auto byte = static_cast<unsigned char>(letter);
-            if (letter == '"' || letter == '\\') text += fmt::format("\\{}", letter);
-            else if (byte < 0x20 || byte >= 0x7f) text += fmt::format("\\x{:02x}", byte);
+            if (letter == '"' || letter == '\\') text += std::format("\\{}", letter);
+            else if (byte < 0x20 || byte >= 0x7f) text += std::format("\\x{:02x}", byte);
             else text += letter;
         }
         text += '"';
@@ -134,7 +133,7 @@ public:
 
 private:
     [[noreturn]] void bad(std::string_view wanted) const {
-        throw BadTrace{fmt::format("{} is wanted at '{}'", wanted, rest_)};
+        throw BadTrace{std::format("{} is wanted at '{}'", wanted, rest_)};
     }
     void blanks() {
         while (!rest_.empty() && rest_.front() == ' ') rest_.remove_prefix(1);

@@ -1,8 +1,7 @@
 #include "client/src/session/asker.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "common/base/try.hpp"
 
@@ -165,7 +164,7 @@ void Asker::send(LinkNumber link, const FeedRequest& request, Instant now) {
 
 void Asker::record_failure(const std::string& feed, const ReadError& error) {
     failed_.insert(feed);
-    last_failure_ = fmt::format("{}: {}", feed, error.text);
+    last_failure_ = std::format("{}: {}", feed, error.text);
     // A feed of another ring knows nothing about our cursor.
     const bool is_foreign = refusal_ && refusal_->fault == ReadFault::other_ledger && refusal_->resume == Sequence{};
     if ((!refusal_ || is_foreign) && is_final(error.fault)) refusal_ = error;

@@ -1,8 +1,7 @@
 #include "client/src/session/session.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <utility>
 
 #include "client/src/node_directory.hpp"
@@ -66,7 +65,7 @@ std::optional<Refused> Session::refusal(std::string_view payload) const {
     // Check the size up front, so that an oversized message does not leave a gap in the sequence numbers.
     if (!fits(payload)) {
         return Refused{Code::too_large,
-                       fmt::format("the message has {} bytes; the limit is {}", payload.size(), message_bytes())};
+                       std::format("the message has {} bytes; the limit is {}", payload.size(), message_bytes())};
     }
     if (state_ == LinkState::ended && last_error_) return Refused{*last_error_};
     if (leave_requested_) return Refused{Code::closed, "the client was closed"};

@@ -1,6 +1,7 @@
 // Pushes with an idempotency key. Any node answers a repeat as it answered the original, so the session simply resends
 // them on each new link.
-#include <fmt/format.h>
+
+#include <format>
 
 #include "client/src/session/session.hpp"
 
@@ -37,7 +38,7 @@ std::size_t Session::keyed_to_send() const {
 
 std::optional<ClientError> Session::why_keyed_too_large(const Keyed& keyed) const {
     const auto too_large = [](const char* what, std::size_t bytes, std::size_t limit) {
-        return ClientError{Code::too_large, fmt::format("{} has {} bytes; the limit is {}", what, bytes, limit)};
+        return ClientError{Code::too_large, std::format("{} has {} bytes; the limit is {}", what, bytes, limit)};
     };
     if (keyed.largest_payload > node_limits_.message_bytes)
         return too_large("a message", keyed.largest_payload, node_limits_.message_bytes);

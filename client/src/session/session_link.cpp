@@ -1,7 +1,7 @@
 // The session's connection handling: hellos, sending, timeouts and failover.
-#include <fmt/format.h>
 
 #include <algorithm>
+#include <format>
 
 #include "client/src/session/session.hpp"
 #include "common/base/assert.hpp"
@@ -22,9 +22,9 @@ constexpr std::chrono::minutes confirm_after{1};
 /// rejection renumbers the later messages, so a second rejection could be attributed to the wrong message.
 std::optional<std::string> why_too_large(const Batch& batch, const limits::ClientLimits& node) {
     if (batch.frame_bytes() > node.batch_bytes)
-        return fmt::format("the node accepts frames of at most {} bytes", node.batch_bytes);
+        return std::format("the node accepts frames of at most {} bytes", node.batch_bytes);
     if (batch.largest_payload() <= node.message_bytes) return std::nullopt;
-    return fmt::format("the message has {} bytes; the limit is {}", batch.largest_payload(), node.message_bytes);
+    return std::format("the message has {} bytes; the limit is {}", batch.largest_payload(), node.message_bytes);
 }
 
 }  // namespace
@@ -41,7 +41,7 @@ void Session::step(const Input& input, LinkNumber link, Instant now, Actions& ac
     if (attempt == nullptr) return;
     std::visit(Overloaded{
                    [&](const LookingUp& host) {
-                       attempt->timeout_text = fmt::format("the name '{}' was not resolved in time", host.name);
+                       attempt->timeout_text = std::format("the name '{}' was not resolved in time", host.name);
                    },
                    [&](const LookedUp&) { attempt->timeout_text = "the connection timed out"; },
                    [&](const Accepted&) { attempt->is_accepted = true; },
@@ -196,7 +196,7 @@ void Session::record_error(const ClientError& error, const std::string& address)
     const bool has_refusal = last_error_ && last_error_->code != Code::unreachable;
     const bool is_recent = dialer_.failed_turns() < last_error_at_ + dialer_.nodes().size();
     if (error.code == Code::unreachable && has_refusal && is_recent) return;
-    last_error_ = {error.code, fmt::format("{} (at {})", error.text, address)};
+    last_error_ = {error.code, std::format("{} (at {})", error.text, address)};
     last_error_at_ = dialer_.failed_turns();
 }
 

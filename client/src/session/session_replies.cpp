@@ -1,7 +1,7 @@
 // The session's handling of replies from nodes.
-#include <fmt/format.h>
 
 #include <algorithm>
+#include <format>
 #include <string_view>
 #include <utility>
 
@@ -85,7 +85,7 @@ void Session::on_reply(const NodesReply& ring, Instant now, Actions& actions) {
     if (cursor_.ledger == LedgerId{}) cursor_.ledger = ring.ledger;
     const auto other_ledger = [&](std::string_view what) {
         return ClientError{Code::other_ledger,
-                           fmt::format("{} {}: it has ledger {:016x}, but this client expects {:016x}", node(), what,
+                           std::format("{} {}: it has ledger {:016x}, but this client expects {:016x}", node(), what,
                                        ring.ledger.value, cursor_.ledger.value)};
     };
     if (!are_related(ring.ledger, cursor_.ledger)) {
@@ -156,7 +156,7 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
     } else if (welcome.last < acked_) {
         // Acked messages are missing. The node normally detects this when it checks the cursor in our hello, but a
         // damaged index can prevent that check.
-        const auto text = fmt::format("the ledger no longer has the last {} acked to this client",
+        const auto text = std::format("the ledger no longer has the last {} acked to this client",
                                       plural(acked_.value - welcome.last.value, "message"));
         lose_history({std::nullopt, cursor_.sequence, text}, now, actions);
         return;

@@ -1,8 +1,8 @@
 #include "client/tools/gateway/body.hpp"
 
-#include <fmt/format.h>
-
 #include <nlohmann/json.hpp>
+
+#include <format>
 
 #include "client/tools/send/input_format.hpp"
 #include "common/base/random_number.hpp"
@@ -52,7 +52,7 @@ void append_compact_line(std::string& lines, std::string_view value) {
 
 std::unexpected<Error> invalid_json(const JsonScanner& json) {
     return failure(ErrorCode::malformed,
-                   fmt::format("the body is not valid JSON, or is nested more than {} levels deep: error after {}",
+                   std::format("the body is not valid JSON, or is nested more than {} levels deep: error after {}",
                                element_rules.depth_max, plural(json.offset(), "byte")));
 }
 
@@ -73,14 +73,14 @@ Result<std::string> take_array(JsonScanner& json, const std::string& what) {
 /// @param written  the inside of a JSON string
 bool is_spelling_of(const std::string& name, std::string_view written) {
     if (written.find('\\') == written.npos) return written == name;
-    return nlohmann::json::parse(fmt::format(R"("{}")", written), nullptr, false) == name;
+    return nlohmann::json::parse(std::format(R"("{}")", written), nullptr, false) == name;
 }
 
 Result<std::string> take_array_member(JsonScanner& json, const std::string& key) {
     const auto no_member =
-        failure(ErrorCode::malformed, fmt::format("the body is not a JSON object with the key \"{}\"", printable(key)));
+        failure(ErrorCode::malformed, std::format("the body is not a JSON object with the key \"{}\"", printable(key)));
     if (!json.take_mark('{') || json.take_mark('}')) return no_member;
-    const auto what = fmt::format("the key \"{}\"", printable(key));
+    const auto what = std::format("the key \"{}\"", printable(key));
     std::optional<std::string> elements;
     do {
         const auto name = json.take_key();
@@ -97,7 +97,7 @@ Result<std::string> take_array_member(JsonScanner& json, const std::string& key)
 /// Wraps an event and its request headers in a JSON object. As in `anel read --parse-json`, JSON, text and binary
 /// events use different field names, so that each field always has the same type.
 std::string with_headers(std::string_view headers, std::string_view event) {
-    auto json = fmt::format(R"({{"headers":{},)", headers);
+    auto json = std::format(R"({{"headers":{},)", headers);
     // JSON needs six bytes for a control character, so a million of them make an event binary.
     const auto is_control = [](char byte) { return static_cast<unsigned char>(byte) < ' '; };
     if (is_json_object(event, wrapped_depth_max)) {
@@ -136,8 +136,8 @@ Result<void> Body::set_text(std::string body, const BodyFormat& format, std::siz
     if (const auto found = format_of(body)) {
         const bool has_codec = found->kind == InputFormat::Kind::gzip || found->kind == InputFormat::Kind::zstd;
         if (has_codec && !format.compression) {
-            return failure(ErrorCode::unsupported, fmt::format("the body is compressed with {}", found->name),
-                           fmt::format("add the header Content-Encoding: {}", found->name));
+            return failure(ErrorCode::unsupported, std::format("the body is compressed with {}", found->name),
+                           std::format("add the header Content-Encoding: {}", found->name));
         }
         if (found->kind != InputFormat::Kind::utf16) ANEL_TRY(check_is_text(body, "the body"));
     }
@@ -153,12 +153,12 @@ Result<void> Body::set_text(std::string body, const BodyFormat& format, std::siz
     // Each event is stored with its own fields and headers, so one small request could otherwise fill the disk.
     const auto events = static_cast<std::size_t>(std::ranges::count(text_, '\n')) + (text_.ends_with('\n') ? 0 : 1);
     if (const auto most = std::max(request_events_min, bytes_max / 64); events > most) {
-        return failure(ErrorCode::too_large, fmt::format("the body has {} events; the limit is {}", events, most),
+        return failure(ErrorCode::too_large, std::format("the body has {} events; the limit is {}", events, most),
                        "send them in several requests");
     }
     if (events * format.headers.size() > 16 * bytes_max) {
         return failure(ErrorCode::too_large,
-                       fmt::format("the stored headers must not exceed {} bytes", 16 * bytes_max));
+                       std::format("the stored headers must not exceed {} bytes", 16 * bytes_max));
     }
     for (std::string_view rest = is_utf8(text_) ? "" : std::string_view{text_}; !rest.empty();) {
         if (!is_utf8(take_until('\n', rest))) ++irregular_.invalid_utf8;
@@ -173,12 +173,12 @@ void Body::set_key(std::string_view body, const BodyFormat& format, std::string_
         // The stored headers are left out, because webhooks change some of them in a redelivery.
         fingerprint_ = hash_bytes(sha256({body}));
     } else {
-        const auto sizes = fmt::format("{} {}\n", format.key.size(), format.first_lines.size());
+        const auto sizes = std::format("{} {}\n", format.key.size(), format.first_lines.size());
         fingerprint_ = format.split == BodyFormat::Split::lines ? "lines" : "array";
         fingerprint_ += hash_bytes(sha256({sizes, format.key, format.first_lines, body}));
     }
     key_ = source.has_body ? source.headers + "\nbody " + fingerprint_ : source.headers;
-    link_seed_ = fmt::format("{}\n{}{}", sender, key_, fingerprint_);
+    link_seed_ = std::format("{}\n{}{}", sender, key_, fingerprint_);
 }
 
 Result<Body::Batch> Body::take(std::size_t message_bytes) {
@@ -205,7 +205,7 @@ Result<Body::Batch> Body::take(std::size_t message_bytes) {
             trim = {};
         }
         if (event.size() > message_bytes && is_single) {
-            return failure(ErrorCode::too_large, fmt::format("the message has {} bytes; the ring's limit is {}",
+            return failure(ErrorCode::too_large, std::format("the message has {} bytes; the ring's limit is {}",
                                                              event.size(), message_bytes));
         }
         bytes += raw.size();
@@ -233,7 +233,7 @@ std::size_t Body::add_pieces(Batch& batch, std::string_view event, Trim trim, st
     if (link_seed_.empty()) link_seed_ = std::to_string(random_number());
     const auto link_at = [&](std::size_t offset) -> PieceLink {
         if (offset == 0 || offset == event.size()) return std::nullopt;
-        return hash_words(sha256({fmt::format("{} {}\n", taken_, offset), link_seed_})).front();
+        return hash_words(sha256({std::format("{} {}\n", taken_, offset), link_seed_})).front();
     };
     for (auto rest = next_piece(event.substr(from), part_bytes_max); !rest.empty();) {
         const auto piece = next_piece(rest, std::min(message_bytes - piece_mark_bytes_max, piece_text_bytes_max));

@@ -1,12 +1,12 @@
 #include "client/tools/gateway/gateway.hpp"
 
-#include <fmt/format.h>
 #include <malloc.h>
 #include <prometheus/metric_family.h>
 #include <prometheus/text_serializer.h>
 #include <unistd.h>
 
 #include <csignal>
+#include <format>
 
 #include "client/tools/gateway/request.hpp"
 #include "common/base/descriptor_limit.hpp"
@@ -94,7 +94,7 @@ HttpRoute Gateway::route(const HttpRequest& request) {
     if (!request.refusal.empty()) return {plain_answer(403, request.refusal), name};
     if (const auto& header = format->key_source.missing_header) {
         warn(name + " without a key",
-             fmt::format(R"({} at {} sent no header "{}", which ?key= names, so each retry will be stored again; )"
+             std::format(R"({} at {} sent no header "{}", which ?key= names, so each retry will be stored again; )"
                          "correct the name in the sender's URL",
                          name, request.address, printable(header->substr(0, 100))));
     }
@@ -190,15 +190,15 @@ void Gateway::count_answer(const std::string& address, const std::string& sender
     ++answers_[answer.status];
     if (answer.status == 200) return;
     if (!sender.empty()) ++senders_[sender].refused[answer.status];
-    const auto topic = fmt::format("answered {} to {}", answer.status, sender.empty() ? "" : sender + " at ");
-    warn(topic, fmt::format("{}{}: {}", topic, address, printable(answer.body.substr(0, answer.body.size() - 1))));
+    const auto topic = std::format("answered {} to {}", answer.status, sender.empty() ? "" : sender + " at ");
+    warn(topic, std::format("{}{}: {}", topic, address, printable(answer.body.substr(0, answer.body.size() - 1))));
 }
 
 void Gateway::count_stored(const PostedRequest& request, std::uint64_t messages) {
     const auto count = [&](std::uint64_t& total, std::uint64_t events, const char* what) {
         total += events;
         if (events > 0)
-            warn(request.sender + what, fmt::format("{} sent {} {}", request.sender, plural(events, "event"), what));
+            warn(request.sender + what, std::format("{} sent {} {}", request.sender, plural(events, "event"), what));
     };
     auto& counters = senders_[request.sender];
     counters.messages += messages;
@@ -210,7 +210,7 @@ void Gateway::count_stored(const PostedRequest& request, std::uint64_t messages)
 
 void Gateway::count_failed_handshake(const std::string& address, const std::string& why) {
     ++failed_handshakes_;
-    warn("TLS", fmt::format("the TLS handshake with {} failed: {}", address, why));
+    warn("TLS", std::format("the TLS handshake with {} failed: {}", address, why));
 }
 
 void Gateway::warn(const std::string& topic, const std::string& line) {

@@ -1,8 +1,7 @@
 #include "client/tools/gateway/outbox.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "client/src/clock.hpp"
 #include "client/src/keyed_push.hpp"
@@ -51,7 +50,7 @@ client::Expected<Outbox::Sender*> Outbox::sender_named(const std::string& name) 
     auto found = senders_.find(name);
     if (found != senders_.end()) return &found->second;
     auto options = client_options_;
-    options.client_id += fmt::format("{}/{:016x}", name, random_number()).substr(0, name.size() + 1 + id_suffix_digits);
+    options.client_id += std::format("{}/{:016x}", name, random_number()).substr(0, name.size() + 1 + id_suffix_digits);
     options.message_bytes = unknown_limit;  // only the ring's size limit applies
     options.claim_at_start = true;          // to learn that limit
     options.on_settled = [this, name](const client::Settled& run) {

@@ -1,7 +1,6 @@
 #include "client/tools/gateway/receipt.hpp"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <utility>
 
 namespace anel::command {
@@ -36,11 +35,11 @@ std::function<std::string()> Receipt::list() const {
 }
 
 HttpResponse Receipt::answer(const Body::Irregular& irregular, bool lists_all) const {
-    auto summary = fmt::format(R"({{"count":{},"first_sequence":{},"last_sequence":{})", count_,
+    auto summary = std::format(R"({{"count":{},"first_sequence":{},"last_sequence":{})", count_,
                                sequence_json(runs_.empty() ? 0 : runs_.front().first),
                                sequence_json(runs_.empty() ? 0 : runs_.back().at(runs_.back().count - 1)));
-    if (irregular.oversized > 0) summary += fmt::format(R"(,"oversized":{})", irregular.oversized);
-    if (irregular.invalid_utf8 > 0) summary += fmt::format(R"(,"invalid_utf8":{})", irregular.invalid_utf8);
+    if (irregular.oversized > 0) summary += std::format(R"(,"oversized":{})", irregular.oversized);
+    if (irregular.invalid_utf8 > 0) summary += std::format(R"(,"invalid_utf8":{})", irregular.invalid_utf8);
     auto rest = list();
     HttpResponse answer{200, "application/json", summary + R"(,"sequences":[)" + rest()};
     if (lists_all) answer.rest = std::move(rest);

@@ -1,8 +1,7 @@
 #include "client/tools/gateway/request.hpp"
 
-#include <fmt/format.h>
-
 #include <array>
+#include <format>
 #include <set>
 
 #include "common/hash/sha256.hpp"
@@ -24,7 +23,7 @@ constexpr const char* opentelemetry_hint =
 std::set<std::string> query_values(const HttpRequest& request, std::string_view name) {
     auto in_path = request.path;
     take_until(';', in_path);
-    const auto query = fmt::format("{};{}", in_path, request.query);
+    const auto query = std::format("{};{}", in_path, request.query);
     std::set<std::string> values;
     for (const auto& parameter : parameters_of(query, ";&")) {
         if (ascii_lower(parameter.name) != name) continue;
@@ -75,7 +74,7 @@ KeySource key_source_of(const HttpRequest& request) {
         // This key is the one that plain text and `anel send` would use. All others contain a line feed.
         if (names == standard && !source.has_body && value.size() <= limits::idempotency_key_bytes_max)
             return {std::string{value}};
-        source.headers = fmt::format("\n{}", hash_bytes(sha256({source.headers, name, "\n", value})));
+        source.headers = std::format("\n{}", hash_bytes(sha256({source.headers, name, "\n", value})));
     }
     return source;
 }

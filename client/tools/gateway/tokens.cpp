@@ -1,8 +1,7 @@
 #include "client/tools/gateway/tokens.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "common/http/message.hpp"
 #include "common/os/log.hpp"
@@ -42,7 +41,7 @@ std::vector<std::string> Tokens::reload() {
         const auto line = trimmed(take_until('\n', text));
         if (line.empty() || line.starts_with('#')) continue;
         if (auto entry = parse_line(line)) entries_.push_back(std::move(*entry));
-        else errors.push_back(fmt::format("{}, line {}: {}", file_.path(), number, entry.error().cause));
+        else errors.push_back(std::format("{}, line {}: {}", file_.path(), number, entry.error().cause));
     }
     return errors;
 }
@@ -56,10 +55,10 @@ Result<Tokens::Entry> Tokens::parse_line(std::string_view line) const {
         return bad("expected NAME TOKEN, both in ASCII and without spaces");
     if (!is_client_name(name) || name.size() > name_bytes_max_)
         return bad(
-            fmt::format("a name must consist of 1 to {} letters, digits and ._-, and begin with a letter or digit",
+            std::format("a name must consist of 1 to {} letters, digits and ._-, and begin with a letter or digit",
                         name_bytes_max_));
     if (token.size() < token_bytes_min)
-        return bad(fmt::format("a token needs at least {} characters; generate one with openssl rand -hex 16",
+        return bad(std::format("a token needs at least {} characters; generate one with openssl rand -hex 16",
                                token_bytes_min));
     if (std::ranges::find(entries_, token, &Entry::token) != entries_.end())
         return bad("an earlier line has the same token");

@@ -1,12 +1,12 @@
 // Decides when `anel send` stops waiting for acks.
 #pragma once
 
-#include <fmt/format.h>
 #include <poll.h>
 #include <sys/stat.h>
 
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <optional>
 #include <utility>
 
@@ -41,7 +41,7 @@ public:
         if (open_pipe_ < 0) return true;
         if (std::exchange(warned_for_, last_progress) != last_progress) {
             print_send_notice(
-                fmt::format("no ack for {:g} s; waiting for as long as the input is open. To give up "
+                std::format("no ack for {:g} s; waiting for as long as the input is open. To give up "
                             "instead, pass --timeout",
                             timeout_.count()));
         }

@@ -1,11 +1,11 @@
 #include "client/tools/send/decompressor.hpp"
 
-#include <fmt/format.h>
 #include <zlib.h>
 #include <zstd.h>
 
 #include <algorithm>
 #include <array>
+#include <format>
 #include <functional>
 
 #include "common/base/assert.hpp"
@@ -88,14 +88,14 @@ Result<std::string> decompress(Compression compression, std::span<char> input, s
     for (std::span<char> left; left.empty();) {
         left = piece;
         if (const auto done = codec->run(input, left); !done)
-            return failure(ErrorCode::malformed, fmt::format("invalid {} data: {}", name, done.error()));
+            return failure(ErrorCode::malformed, std::format("invalid {} data: {}", name, done.error()));
         text.append(piece.data(), left.data());
         if (text.size() > bytes_max) {
             return failure(ErrorCode::too_large,
-                           fmt::format("the {} data expands beyond the limit of {} bytes", name, bytes_max));
+                           std::format("the {} data expands beyond the limit of {} bytes", name, bytes_max));
         }
     }
-    if (!codec->is_complete()) return failure(ErrorCode::malformed, fmt::format("the {} data is cut off", name));
+    if (!codec->is_complete()) return failure(ErrorCode::malformed, std::format("the {} data is cut off", name));
     return text;
 }
 

@@ -1,10 +1,9 @@
 #include "client/tools/send/input_format.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 #include <cstdio>
+#include <format>
 
 #include "common/cli/console.hpp"
 #include "common/text/escape.hpp"
@@ -57,10 +56,10 @@ Result<void> check_is_text(std::string_view beginning, std::string_view name) {
     const auto format = format_of(beginning);
     if (!format) return {};
     if (format->kind == utf16 || format->kind == utf32) {
-        return failure(ErrorCode::unsupported, fmt::format("{} is encoded in {}", name, format->name),
-                       fmt::format("convert it with iconv -f {} -t UTF-8", format->name));
+        return failure(ErrorCode::unsupported, std::format("{} is encoded in {}", name, format->name),
+                       std::format("convert it with iconv -f {} -t UTF-8", format->name));
     }
-    return failure(ErrorCode::unsupported, fmt::format("{} is packed with {}", name, format->name),
+    return failure(ErrorCode::unsupported, std::format("{} is packed with {}", name, format->name),
                    "unpack it, and send the text");
 }
 
@@ -69,13 +68,13 @@ void warn_unless_utf8(std::string_view lines, std::string_view name) {
     if (has_warned || is_utf8(lines)) return;
     has_warned = true;
     print_send_notice(
-        fmt::format("{} has lines that are not UTF-8. They are stored as they are, but a search will not find their "
+        std::format("{} has lines that are not UTF-8. They are stored as they are, but a search will not find their "
                     "accented letters. Convert such input first, for example with iconv -f WINDOWS-1252 -t UTF-8",
                     name));
 }
 
 void print_send_notice(const std::string& text) {
-    std::fputs(fmt::format("anel send: {}\n", printable(text)).c_str(), stderr);
+    std::fputs(std::format("anel send: {}\n", printable(text)).c_str(), stderr);
 }
 
 }  // namespace anel::command

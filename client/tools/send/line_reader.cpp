@@ -1,12 +1,12 @@
 #include "client/tools/send/line_reader.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <format>
 
 #include "client/tools/send/pieces.hpp"
 #include "common/base/assert.hpp"
@@ -335,7 +335,7 @@ Result<ReadLines> LineReader::give_piece(std::string_view piece, PieceEnd end, s
     const auto before = is_after_piece() ? PieceLink{position_.hash} : std::nullopt;
     if (end == PieceEnd::inside_line && std::exchange(long_line_, position_.lines + 1) != position_.lines + 1) {
         print_send_notice(
-            fmt::format("{}: line {} exceeds the message size limit and is sent in pieces", name(), long_line_));
+            std::format("{}: line {} exceeds the message size limit and is sent in pieces", name(), long_line_));
     }
     const std::size_t separators = end == PieceEnd::separator ? 1 : 0;
     const auto bytes = separators > 0 ? text_.find(wanted_.separator, piece.size()) + 1 : piece.size();

@@ -1,9 +1,8 @@
 // The input interface for `anel send --resume` and `--follow`.
 #pragma once
 
-#include <fmt/format.h>
-
 #include <chrono>
+#include <format>
 #include <memory>
 
 #include "client/tools/send/line_reader.hpp"
@@ -68,7 +67,7 @@ inline void count_up_to(const Prefix& position, FileEntry& file) {
 /// Fails with `bad_configuration` if the input has too few lines, or like LineReader::pass_lines().
 inline Result<void> skip_named_lines(LineReader& reader, SendState& state, std::uint64_t key) {
     if (!ANEL_TRY(reader.pass_lines(state.skip_lines))) {
-        return refuse_to_guess(fmt::format("--restart-at {} was given, but {} has only {}", state.skip_lines + 1,
+        return refuse_to_guess(std::format("--restart-at {} was given, but {} has only {}", state.skip_lines + 1,
                                            reader.name(), plural(reader.position().lines, "line")),
                                "", "--restart-at N resumes at line N");
     }

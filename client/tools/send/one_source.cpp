@@ -1,6 +1,6 @@
 // Reads the input of `anel send --resume`, which must start with the same bytes on every run.
-#include <fmt/format.h>
 
+#include <format>
 #include <utility>
 
 #include "client/tools/send/line_source.hpp"
@@ -38,7 +38,7 @@ public:
         if (has_ended_ && reader_.is_partial_archive()) return truncated_archive(reader_.name());
         if (!has_ended_ || reader_.rest().empty()) return has_ended_;
         return failure(ErrorCode::io_failed,
-                       fmt::format("{}: line {} is incomplete and was not sent. Run the command again when the line is "
+                       std::format("{}: line {} is incomplete and was not sent. Run the command again when the line is "
                                    "complete, or add --finished if the input will not grow",
                                    reader_.name(), reader_.position().lines + 1));
     }
@@ -49,11 +49,11 @@ public:
 
 private:
     [[nodiscard]] std::unexpected<Error> differs(std::uint64_t lines) const {
-        return refuse_to_guess(fmt::format("{} does not begin with the data that was read before ({} stored). The "
+        return refuse_to_guess(std::format("{} does not begin with the data that was read before ({} stored). The "
                                            "input has changed since the last run",
                                            reader_.name(), plural(lines, "line")),
                                "provide the same input again, from its first line",
-                               fmt::format("--restart-at 1 treats the input as new and sends all of it; --restart-at "
+                               std::format("--restart-at 1 treats the input as new and sends all of it; --restart-at "
                                            "{} skips as many lines as were sent; any other number resumes at that line",
                                            lines + 1));
     }
@@ -72,7 +72,7 @@ Result<std::unique_ptr<LineSource>> open_one_source(const SendOptions& options, 
     auto file = named ? File::open_input(name) : File::standard_input();
     if (!file)
         return failure(ErrorCode::bad_configuration,
-                       fmt::format("{}: cannot be read: {}", name, reason_of(file.error())));
+                       std::format("{}: cannot be read: {}", name, reason_of(file.error())));
     auto reader = ANEL_TRY(LineReader::of_input(std::move(*file), {name, options.separator(), options.timeout_s}));
     return std::make_unique<OneSource>(std::move(reader), options, state);
 }

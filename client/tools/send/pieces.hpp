@@ -7,9 +7,8 @@
 // happens to begin like a mark is stored as a piece too, from `start` to `end`, so every stored mark is genuine.
 #pragma once
 
-#include <fmt/format.h>
-
 #include <cstdint>
+#include <format>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -29,8 +28,8 @@ using PieceLink = std::optional<std::uint64_t>;
 [[nodiscard]] inline bool imitates_piece(std::string_view line) { return line.starts_with(piece_mark_prefix); }
 
 [[nodiscard]] inline std::string piece_mark(PieceLink before, PieceLink after) {
-    const auto text = [](PieceLink link, const char* none) { return link ? fmt::format("{:016x}", *link) : none; };
-    return fmt::format("{}{}>{}] ", piece_mark_prefix, text(before, "start"), text(after, "end"));
+    const auto text = [](PieceLink link, const char* none) { return link ? std::format("{:016x}", *link) : none; };
+    return std::format("{}{}>{}] ", piece_mark_prefix, text(before, "start"), text(after, "end"));
 }
 
 /// Returns the start of `text`, without splitting a UTF-8 character.

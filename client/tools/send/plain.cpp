@@ -1,9 +1,9 @@
 // Implements `anel send` without --resume or --follow. This mode keeps no state, and always sends the entire input.
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <format>
 
 #include "anel/client.hpp"
 #include "client/src/keyed_push.hpp"
@@ -12,6 +12,7 @@
 #include "client/tools/send/summary.hpp"
 #include "client/tools/send/tally.hpp"
 #include "client/tools/send/text_input.hpp"
+#include "common/base/print_error.hpp"
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
 #include "common/hash/sha256.hpp"
@@ -106,7 +107,7 @@ public:
     /// Records an oversized message, given its first bytes and its total size.
     void refuse_as_too_large(std::string_view beginning, std::uint64_t bytes, std::size_t limit) {
         tally_.not_taken(beginning,
-                         {Code::too_large, fmt::format("the message has {} bytes; the limit is {}", bytes, limit)});
+                         {Code::too_large, std::format("the message has {} bytes; the limit is {}", bytes, limit)});
     }
 
     [[nodiscard]] bool has_ended() const { return signalled() || client_.ended(); }
@@ -126,7 +127,7 @@ public:
     void finish() {
         // The timeout runs from the last push or the last outcome, whichever is later.
         while (!client_.flush(100ms) && !given_up()) show_progress();
-        if (last_shown_ > begun_) fmt::print(stderr, "\r\x1b[K");
+        if (last_shown_ > begun_) print_error("\r\x1b[K");
     }
 
 private:
@@ -144,8 +145,8 @@ private:
         if (!terminal_ || now - begun_ < 500ms || now - last_shown_ < 100ms) return;
         last_shown_ = now;
         const auto error = client_.last_error();
-        fmt::print(stderr, "\r\x1b[K{} stored, {} in flight{}{}", tally_.durable(), client_.unsettled(),
-                   error ? ": " : "", error ? to_text(*error) : "");
+        print_error("\r\x1b[K{} stored, {} in flight{}{}", tally_.durable(), client_.unsettled(), error ? ": " : "",
+                    error ? to_text(*error) : "");
         std::fflush(stderr);
     }
 
@@ -245,7 +246,7 @@ Result<int> send_plainly(const SendOptions& options) {
     }
     const auto opened = options.file.empty() ? File{} : File::open_input(options.file);
     if (!opened)
-        return fail("send", fmt::format("--file {}: cannot be read: {}", options.file, reason_of(opened.error())),
+        return fail("send", std::format("--file {}: cannot be read: {}", options.file, reason_of(opened.error())),
                     exit_usage);
     const File& file = *opened;
     const bool reads_stdin = std::ranges::count(options.messages, "-") > 0;

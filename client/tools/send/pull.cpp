@@ -1,9 +1,9 @@
 // Implements `anel send --pull`, which stores what ZeroMQ PUSH sockets send to it.
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
+#include <format>
 #include <memory>
 #include <optional>
 #include <string>
@@ -191,7 +191,7 @@ Result<int> send_pulled(const SendOptions& options) {
     catch_signals();
     raise_descriptor_limit();
     auto port = bind_pull(options, wanted);
-    if (!port) return fail("send", fmt::format("--pull {}: {}", options.pull, port.error().message()), exit_usage);
+    if (!port) return fail("send", std::format("--pull {}: {}", options.pull, port.error().message()), exit_usage);
     Tally tally;
     wanted.on_settled = [&](const Settled& settled) { tally.settled(settled); };
     wanted.on_lost = [&](const client::Lost& lost) { tally.lost(lost); };

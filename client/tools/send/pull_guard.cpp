@@ -1,12 +1,12 @@
 #include "client/tools/send/pull_guard.hpp"
 
-#include <fmt/format.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <array>
 #include <csignal>
 #include <cstring>
+#include <format>
 #include <utility>
 #include <zmq_addon.hpp>
 
@@ -77,7 +77,7 @@ void PullGuard::read_events() {
         } else {
             ::shutdown(descriptor, SHUT_RDWR);
             warn(
-                fmt::format("too many connections for the limit of {} open files, so new senders must wait; raise it "
+                std::format("too many connections for the limit of {} open files, so new senders must wait; raise it "
                             "with ulimit -n",
                             limit));
         }

@@ -1,6 +1,6 @@
 #include "client/tools/send/resume_errors.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "anel/producer.hpp"
 #include "client/src/producer_state.hpp"
@@ -18,8 +18,8 @@ constexpr auto at_any_line =
 
 std::string restart_choices(const SendState& state) {
     const auto open = state.saved_count() - state.durable;
-    const auto doubled = open == 0 ? "" : fmt::format(", and may store up to {} of them twice", open);
-    return fmt::format(
+    const auto doubled = open == 0 ? "" : std::format(", and may store up to {} of them twice", open);
+    return std::format(
         "--restart-at acked resumes after the last acknowledged line in the state file, without resending lines that "
         "the ring has lost{}; {}",
         doubled, at_any_line);
@@ -53,13 +53,13 @@ std::string resend_hint(const SendState& state, const SendOptions& options) {
     const auto lines = sources.size() == 1 ? state.durable_lines(sources.front()) : 0;
     if (lost == 0) return {};
     if (lost > lines && !options.resume) {
-        return fmt::format(
+        return std::format(
             "the ring is missing the last {} from several files, so send those with anel send --file first; then ",
             plural(lost, "line"));
     }
     const auto where =
-        options.resume ? "" : fmt::format(", unless {} has been rotated since", state.files.at(sources.front()).name);
-    return fmt::format("--restart-at {} sends the {} again, and all later lines{}; ", lines - std::min(lines, lost) + 1,
+        options.resume ? "" : std::format(", unless {} has been rotated since", state.files.at(sources.front()).name);
+    return std::format("--restart-at {} sends the {} again, and all later lines{}; ", lines - std::min(lines, lost) + 1,
                        plural(lost, "lost line"), where);
 }
 
@@ -73,33 +73,33 @@ std::unexpected<Error> explain(const client::ClientError& error, const SendState
         return refusal;
     }
     if (error.code == Code::session_retired) {
-        return refuse_to_guess(fmt::format("the ring no longer has a session for client id '{}': the session was idle "
+        return refuse_to_guess(std::format("the ring no longer has a session for client id '{}': the session was idle "
                                            "for too long, or a backup was restored",
                                            state.client_id),
                                "", restart_choices(state));
     }
     if (error.code == Code::state_stale) {
         return refuse_to_guess(
-            fmt::format(
+            std::format(
                 "state file {} is an old copy: the ring has more messages from client id '{}' than the file records",
                 file.name(), state.client_id),
             "use the newest state file", at_any_line);
     }
     if (error.code == Code::conflict && state.runs == 0) {
         return refuse_to_guess(
-            fmt::format("the ring has a session for client id '{}', but the state file {} has no record of it ({})",
+            std::format("the ring has a session for client id '{}', but the state file {} has no record of it ({})",
                         state.client_id, file.name(), error.text),
             "pass the state file from the earlier runs with --state, or use another --id", at_any_line);
     }
     if (error.code == Code::conflict) {
         return refuse_to_guess(
-            fmt::format("another process has used client id '{}' since the state file {} was written, or "
+            std::format("another process has used client id '{}' since the state file {} was written, or "
                         "that file or the ledger is an old copy ({})",
                         state.client_id, file.name(), error.text),
             "give that process another --id, and use the newest state file", restart_choices(state));
     }
     if (error.code == Code::state_newer || error.code == Code::state_damaged)
-        return failure(ErrorCode::bad_configuration, fmt::format("state file {}: {}", file.name(), error.text));
+        return failure(ErrorCode::bad_configuration, std::format("state file {}: {}", file.name(), error.text));
     if (error.code == Code::cannot_start) return failure(ErrorCode::bad_configuration, error.text);
     return failure(ErrorCode::io_failed, error.code == Code::state_not_saved ? error.text : to_text(error));
 }

@@ -1,11 +1,12 @@
 // `anel send --resume` and `--follow`: records each batch of the source in the state file, and then pushes it.
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
+#include <format>
 #include <optional>
+#include <print>
 #include <utility>
 
 #include "anel/producer.hpp"
@@ -39,7 +40,7 @@ constexpr double time_for_acks_s = 2;
 /// Returns the state for a first run.
 SendState fresh_state(const SendOptions& options) {
     const auto source =
-        fmt::format("{}{}", options.resume ? "--resume" : "--follow", options.split_at_nul ? " -z" : "");
+        std::format("{}{}", options.resume ? "--resume" : "--follow", options.split_at_nul ? " -z" : "");
     return {.client_id = escaped_for_state(options.id), .source = source};
 }
 
@@ -54,7 +55,7 @@ Result<SendState> initial_state(const SendOptions& options, const std::string& f
     if (state.source == fresh.source) return state;
     if (!state.is_unused()) {
         return refuse_to_guess(
-            fmt::format("client id '{}' was last used with {}, not with {}, according to the state file {}",
+            std::format("client id '{}' was last used with {}, not with {}, according to the state file {}",
                         state.client_id, state.source, fresh.source, file),
             "give each source its own --id",
             "--restart-at 1 sends all of this source; --restart-at N resumes at line N");
@@ -70,7 +71,7 @@ Result<SendState> initial_state(const SendOptions& options, const std::string& f
 Result<void> restart_at(const SendOptions& options, StateFile& file, const std::optional<SendState>& saved) {
     const auto producer = client::parse_producer_state(saved ? saved->producer : "");
     if (!producer && producer.error().code == client::Code::state_newer) {
-        return failure(ErrorCode::bad_configuration, fmt::format("{}: {}", file.name(), producer.error().text));
+        return failure(ErrorCode::bad_configuration, std::format("{}: {}", file.name(), producer.error().text));
     }
     auto state = fresh_state(options);
     if (options.restart_at != "acked") {
@@ -86,7 +87,7 @@ Result<void> restart_at(const SendOptions& options, StateFile& file, const std::
     } else {
         return failure(
             ErrorCode::bad_configuration,
-            fmt::format("--restart-at acked: the state file {} records no acks for this source", file.name()));
+            std::format("--restart-at acked: the state file {} records no acks for this source", file.name()));
     }
     state.producer = client::Producer::state_at(state.durable);
     state.restarts = true;
@@ -212,7 +213,7 @@ private:
         if (ended) return explain(*ended, state_, file_, options_);
         if (state_.batches.empty()) return {};
         return failure(ErrorCode::unreachable,
-                       fmt::format("no ack for {}{}", plural(state_.saved_count() - state_.durable, "message"), why),
+                       std::format("no ack for {}{}", plural(state_.saved_count() - state_.durable, "message"), why),
                        Hint::on_own_line("run the same command again to send the remaining lines without duplicates"));
     }
 
@@ -273,7 +274,7 @@ private:
             if (durable != 0) result.last.sequence = last_sequence_;
             print_send_json(options_.id, result, seconds_since(begun_), lines, source_.possible_losses());
         } else if (!options_.quiet) {
-            print_stored(durable, fmt::format("up to line {}", lines), seconds_since(begun_));
+            print_stored(durable, std::format("up to line {}", lines), seconds_since(begun_));
         }
     }
 
@@ -297,7 +298,7 @@ Result<int> send_rest(const SendOptions& options) {
     auto file = ANEL_TRY(state_path(options).and_then(StateFile::open));
     auto saved = ANEL_TRY(read_state(file.name()));
     if (const auto id = escaped_for_state(options.id); saved && saved->client_id != id) {
-        return failure(ErrorCode::bad_configuration, fmt::format("state file {} belongs to client id '{}', not '{}'",
+        return failure(ErrorCode::bad_configuration, std::format("state file {} belongs to client id '{}', not '{}'",
                                                                  file.name(), saved->client_id, id));
     }
     if (!options.restart_at.empty()) return restart_at(options, file, saved).transform([] { return exit_success; });
@@ -323,13 +324,13 @@ Result<int> print_dry_run(const SendOptions& options) {
         if (lines.messages.empty()) continue;
         const auto& file = state.files.at(lines.batch.file);
         if (printed.insert(lines.batch.file).second)
-            fmt::print("{}: from line {}, byte {}\n", file.name, file.counted.lines + 1, lines.batch.begin);
+            std::print("{}: from line {}, byte {}\n", file.name, file.counted.lines + 1, lines.batch.begin);
         state.batches.push_back(lines.batch);
         state.settle(state.saved_count());
     }
     for (const auto& [key, file] : state.files.all()) {
         if (printed.contains(key) || file.finished || file.is_copy) continue;
-        fmt::print("{}: from line {}, once it is written\n", file.name, file.counted.lines + 1);
+        std::print("{}: from line {}, once it is written\n", file.name, file.counted.lines + 1);
     }
     return source->possible_losses() > 0 ? exit_send_unknown : exit_success;
 }

@@ -1,8 +1,7 @@
 #include "client/tools/send/state.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <nlohmann/json.hpp>
 
 #include "common/base/assert.hpp"
@@ -32,7 +31,7 @@ namespace {
 constexpr std::uint64_t state_version = 1;
 
 std::string with_checksum(std::string_view text) {
-    return fmt::format("{} {:016x}", text, XXH3_64bits(text.data(), text.size()));
+    return std::format("{} {:016x}", text, XXH3_64bits(text.data(), text.size()));
 }
 
 /// Fields with these default values are omitted from the state file.

@@ -1,11 +1,11 @@
 #include "client/tools/send/state_file.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <cctype>
 #include <cstdlib>
+#include <format>
 #include <utility>
 
 #include "common/files/io/durable_file.hpp"
@@ -19,14 +19,14 @@ namespace {
 constexpr std::uint64_t foreign_state_bytes = 1024 * 1024 * 1024;  ///< anything larger cannot be a state file
 
 std::unexpected<Error> refuse_state(const std::filesystem::path& path, std::string_view why) {
-    return failure(ErrorCode::bad_configuration, fmt::format("state file {}: {}", path.string(), why));
+    return failure(ErrorCode::bad_configuration, std::format("state file {}: {}", path.string(), why));
 }
 
 }  // namespace
 
 Result<StateFile> StateFile::open(const std::filesystem::path& path) {
     const auto unwritable = [&](const std::string& why) {
-        return refuse_state(path, fmt::format("cannot be written: {}; choose another file with --state", why));
+        return refuse_state(path, std::format("cannot be written: {}; choose another file with --state", why));
     };
     if (!path.has_filename()) return refuse_state(path, "expected a file name");
     StateFile file;
@@ -98,7 +98,7 @@ Result<std::filesystem::path> default_state_path(std::string_view client_id) {
     for (const char one : client_id) {
         const auto byte = static_cast<unsigned char>(one);
         const bool plain = (byte < 0x80 && std::isalnum(byte) != 0) || one == '-' || one == '_' || one == '.';
-        name += plain ? std::string(1, one) : fmt::format("%{:02X}", byte);
+        name += plain ? std::string(1, one) : std::format("%{:02X}", byte);
     }
     for (const auto& [variable, below] : {std::pair{"XDG_STATE_HOME", "anel"}, {"HOME", ".local/state/anel"}}) {
         const char* folder = std::getenv(variable);

@@ -1,9 +1,10 @@
 #include "client/tools/send/summary.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
+#include <print>
 
+#include "common/base/print_error.hpp"
 #include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
 #include "common/text/base64.hpp"
@@ -58,12 +59,12 @@ nlohmann::json lost_as_json(const std::vector<client::Lost>& list) {
 void print_list(const SendOptions& options, const char* what, const std::vector<Failed>& list) {
     for (std::size_t index = 0; index < std::min(list.size(), listed_max); ++index) {
         const auto& one = list[index];
-        const auto number = one.message == 0 ? std::string{"not sent"} : fmt::format("message {}", one.message);
-        fmt::print(stderr, "{}: {}: '{}': {}\n", what, number, shown(one.text), to_text(one.error));
+        const auto number = one.message == 0 ? std::string{"not sent"} : std::format("message {}", one.message);
+        print_error("{}: {}: '{}': {}\n", what, number, shown(one.text), to_text(one.error));
     }
     if (list.size() > listed_max) {
-        fmt::print(stderr, "{}: and {} more up to message {}{}\n", what, list.size() - listed_max, list.back().message,
-                   options.pull.empty() ? "; use --json to list them all" : "");
+        print_error("{}: and {} more up to message {}{}\n", what, list.size() - listed_max, list.back().message,
+                    options.pull.empty() ? "; use --json to list them all" : "");
     }
 }
 
@@ -74,14 +75,14 @@ void print_advice(const SendOptions& options, const Client& client, const Tally:
         return std::ranges::any_of(result.refused, has) || std::ranges::any_of(result.unknown, has);
     };
     const auto advise = [](bool applies, std::string_view text) {
-        if (applies) fmt::print(stderr, "what to do: {}\n", text);
+        if (applies) print_error("what to do: {}\n", text);
     };
-    advise(any_has(Code::conflict), fmt::format("another process is pushing under client id '{}'. Run one at a "
+    advise(any_has(Code::conflict), std::format("another process is pushing under client id '{}'. Run one at a "
                                                 "time, or give each its own --id",
                                                 client.client_id()));
     advise(
         any_has(Code::session_retired),
-        fmt::format("the session of client id '{}' expired because it was idle for too long. Send the messages again",
+        std::format("the session of client id '{}' expired because it was idle for too long. Send the messages again",
                     client.client_id()));
     advise(any_has(Code::other_ledger), "check --nodes, and run anel status to see if your ring is up");
     advise(
@@ -107,8 +108,8 @@ void print_advice(const SendOptions& options, const Client& client, const Tally:
 }  // namespace
 
 void print_stored(std::uint64_t messages, const std::string& position, double seconds) {
-    const auto took = seconds < 100 ? fmt::format("{:.0f} ms", 1000 * seconds) : fmt::format("{:.0f} s", seconds);
-    fmt::print("Stored {} ({}) in {}\n", plural(messages, "message"), position, took);
+    const auto took = seconds < 100 ? std::format("{:.0f} ms", 1000 * seconds) : std::format("{:.0f} s", seconds);
+    std::print("Stored {} ({}) in {}\n", plural(messages, "message"), position, took);
 }
 
 void print_send_json(const std::string& client_id, const Tally::Result& result, double seconds,

@@ -1,11 +1,11 @@
 #include "client/tools/send/unpacked_input.hpp"
 
-#include <fmt/format.h>
 #include <poll.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <format>
 
 #include "client/tools/send/input_format.hpp"
 #include "common/base/try.hpp"
@@ -29,7 +29,7 @@ Result<std::unique_ptr<UnpackedInput>> UnpackedInput::of_archive(const File& fil
     magic.resize(ANEL_TRY(file.read(std::as_writable_bytes(std::span{magic}), 0)));
     const auto format = format_of(magic);
     if (format && format->kind == InputFormat::Kind::other_compression) {
-        return failure(ErrorCode::unsupported, fmt::format("{} is compressed with {}", name, format->name),
+        return failure(ErrorCode::unsupported, std::format("{} is compressed with {}", name, format->name),
                        "use gzip or zstd, or a pattern that excludes this file");
     }
     auto codec = codec_for(format);
@@ -66,7 +66,7 @@ Result<std::size_t> UnpackedInput::read_raw(std::span<char> bytes, std::chrono::
     if (has_ended_ || ::poll(&readable, 1, static_cast<int>(wait.count())) <= 0) return 0;
     const auto got = ::read(file_.fd(), bytes.data(), bytes.size());
     if (got < 0 && (errno == EINTR || errno == EAGAIN)) return 0;
-    if (got < 0) return io_failure(fmt::format("read {} to its end", name_), errno);
+    if (got < 0) return io_failure(std::format("read {} to its end", name_), errno);
     has_ended_ = got == 0;
     return static_cast<std::size_t>(got);
 }
@@ -95,7 +95,7 @@ Result<std::size_t> UnpackedInput::read(std::span<char> text, std::chrono::milli
             std::ranges::copy(input_.first(count), left.begin());
             std::tie(input_, left) = std::pair{input_.subspan(count), left.subspan(count)};
         } else if (const auto done = codec_->run(input_, left); !done) {
-            return failure(ErrorCode::malformed, fmt::format("{} is damaged: {}", name_, done.error()));
+            return failure(ErrorCode::malformed, std::format("{} is damaged: {}", name_, done.error()));
         }
         if (left.empty()) break;
         if (codec_) buffer_.resize(input_bytes);

@@ -1,10 +1,10 @@
 #include "common/files/data_folder/folder_errors.hpp"
 
-#include <fmt/format.h>
 #include <grp.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <format>
 #include <fstream>
 #include "common/files/users/permission_scope.hpp"
 
@@ -60,12 +60,12 @@ std::optional<Part> closed_part(const std::filesystem::path& folder) {
 
 /// The command that makes a folder writable for this process.
 std::string command_to_open(const std::string& folder, const struct stat& owned) {
-    if (is_ours(owned)) return fmt::format("chmod -R u+rwX {}", folder);
-    const auto way = fmt::format("{}chown -R {}:{} {}", has_own_numbers() ? "on the host, " : "", user_on_host(),
+    if (is_ours(owned)) return std::format("chmod -R u+rwX {}", folder);
+    const auto way = std::format("{}chown -R {}:{} {}", has_own_numbers() ? "on the host, " : "", user_on_host(),
                                  number_on_host("/proc/self/gid_map", ::getegid()), folder);
     // Never suggest running a node as the host's root, or as a user that does not exist in the container.
     if (is_nobody(owned) || (owned.st_uid == 0 && !has_own_numbers())) return way;
-    return fmt::format("{}, or run every node as its owner (with Docker: --user {}:{})", way, owned.st_uid,
+    return std::format("{}, or run every node as its owner (with Docker: --user {}:{})", way, owned.st_uid,
                        owned.st_gid);
 }
 
@@ -74,17 +74,17 @@ std::unexpected<Error> not_allowed(const std::filesystem::path& folder) {
     struct stat status{};
     if (::stat(reachable(folder).c_str(), &status) != 0) {
         return unusable(
-            fmt::format("data folder {} cannot be reached by uid {}", name, ::geteuid()),
+            std::format("data folder {} cannot be reached by uid {}", name, ::geteuid()),
             "a parent folder is not accessible to that user (chmod o+x), or SELinux denies access (give the volume "
             "the suffix :z)");
     }
     const auto closed = closed_part(folder);
     if (!closed) {
-        return unusable(fmt::format("data folder {} cannot be written by uid {}, although its owner and mode allow it",
+        return unusable(std::format("data folder {} cannot be written by uid {}, although its owner and mode allow it",
                                     name, ::geteuid()),
-                        fmt::format("with SELinux, give the volume the suffix :z (-v FOLDER:{}:z)", name));
+                        std::format("with SELinux, give the volume the suffix :z (-v FOLDER:{}:z)", name));
     }
-    return unusable(fmt::format("{}{} (owner uid {}, mode {:o}) cannot be written by uid {}",
+    return unusable(std::format("{}{} (owner uid {}, mode {:o}) cannot be written by uid {}",
                                 closed->name == name ? "data folder " : "", closed->name, closed->status.st_uid,
                                 closed->status.st_mode & 07777U, ::geteuid()),
                     command_to_open(name, closed->status));

@@ -1,12 +1,13 @@
 #include "common/files/data_folder/folder_lock.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <sys/sysmacros.h>
 
+#include <format>
 #include <fstream>
 #include <set>
 #include <sstream>
+
+#include "common/text/concat.hpp"
 
 namespace anel {
 namespace {
@@ -17,7 +18,7 @@ std::set<std::uint64_t> holders_of(const Handle& locked) {
     const auto status = locked.status();
     if (!status) return holders;
     const std::string file =
-        fmt::format("{:02x}:{:02x}:{}", ::major(status->device), ::minor(status->device), status->inode);
+        std::format("{:02x}:{:02x}:{}", ::major(status->device), ::minor(status->device), status->inode);
     std::ifstream locks{"/proc/locks"};
     // A line looks like "1: FLOCK  ADVISORY  READ 4711 08:01:131090 0 EOF". The process id (4711 here) is 0 if the
     // process is in another container.
@@ -35,14 +36,14 @@ std::set<std::uint64_t> holders_of(const Handle& locked) {
 
 std::string describe_holders(const Handle& locked) {
     const auto holders = holders_of(locked);
-    return holders.empty() ? "in another container" : fmt::format("process {}", fmt::join(holders, ", "));
+    return holders.empty() ? "in another container" : std::format("process {}", join(holders, ", "));
 }
 
 }  // namespace
 
 Result<void> share_folder_lock(const Handle& locked, const Folders& folders) {
     if (locked.lock(LockKind::shared) == Lock::busy) {
-        return unusable(fmt::format("anel repair or migrate is running in {} ({})", folders.path.string(),
+        return unusable(std::format("anel repair or migrate is running in {} ({})", folders.path.string(),
                                     describe_holders(locked)),
                         "try again when it has finished; if another program has locked the folder, stop that program");
     }
@@ -56,11 +57,11 @@ Result<void> take_exclusive_folder_lock(const Handle& locked, const Folders& fol
     const std::string where = folders.path.string();
     if (lock == Lock::busy) {
         return unusable(
-            fmt::format("a node, a repair or a migration is running in {} ({})", where, describe_holders(locked)),
+            std::format("a node, a repair or a migration is running in {} ({})", where, describe_holders(locked)),
             "stop all nodes first, including paused ones, and any other program that has locked the folder");
     }
     return unusable(
-        fmt::format("cannot tell whether a node is running in {}: cannot lock it: {}", where, reason_of(lock.error())));
+        std::format("cannot tell whether a node is running in {}: cannot lock it: {}", where, reason_of(lock.error())));
 }
 
 }  // namespace anel

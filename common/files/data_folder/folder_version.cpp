@@ -1,7 +1,8 @@
 #include "common/files/data_folder/folder_version.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
+
+#include <format>
 
 #include "common/files/data_folder/file_header.hpp"
 #include "common/files/io/durable_file.hpp"
@@ -36,7 +37,7 @@ LedgerStart read_ledger_start(const File& file) {
 }
 
 LedgerStart read_ledger_start(const Folders& folders, const char* ledger) {
-    const auto name = fmt::format("{}/ledger", ledger);
+    const auto name = std::format("{}/ledger", ledger);
     const auto file = folders.data.open_file(name, O_RDONLY | O_NONBLOCK).value_or(File{});
     return file.valid() ? read_ledger_start(file) : LedgerStart{};
 }
@@ -74,8 +75,8 @@ Result<void> check_folder_version(const Folders& folders) {
     if (!old) return {};
     const auto name = folders.path.string();
     if (old->has_current_layout && folders.data.find(".anel/backup"))
-        return older_format(name, fmt::format("run anel restore {} NEW_FOLDER, and back up into another folder", name));
-    return older_format(name, fmt::format("stop all nodes and run anel repair --adopt {}", name));
+        return older_format(name, std::format("run anel restore {} NEW_FOLDER, and back up into another folder", name));
+    return older_format(name, std::format("stop all nodes and run anel repair --adopt {}", name));
 }
 
 }  // namespace anel

@@ -2,7 +2,6 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <fnmatch.h>
 #include <mntent.h>
 #include <sys/stat.h>
@@ -14,6 +13,7 @@
 #include <cerrno>
 #include <climits>
 #include <cstring>
+#include <format>
 #include <string>
 #include <vector>
 
@@ -65,11 +65,11 @@ Result<void> check_part(const Folders& folders, const std::filesystem::path& par
     // The code that opens the file reports any error.
     if (::statx(AT_FDCWD, reached.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &status) != 0) return {};
     if (is_mount_root(status)) {
-        return unusable(fmt::format("{} is a separate mount, but a ledger must be on one mount", part.string()),
-                        fmt::format("mount the whole folder {} instead", folders.path.string()));
+        return unusable(std::format("{} is a separate mount, but a ledger must be on one mount", part.string()),
+                        std::format("mount the whole folder {} instead", folders.path.string()));
     }
     if (S_ISREG(status.stx_mode) || S_ISDIR(status.stx_mode)) return {};
-    return unusable(fmt::format("{} is {}, but a ledger may contain only regular files and folders", part.string(),
+    return unusable(std::format("{} is {}, but a ledger may contain only regular files and folders", part.string(),
                                 S_ISLNK(status.stx_mode) ? "a symbolic link" : "a special file"),
                     "move it away");
 }
@@ -144,12 +144,12 @@ Result<Folders> open_data_folder(const std::filesystem::path& path, std::optiona
     if (!data) {
         switch (data.error().error_number) {
             case ENOENT:
-                return unusable(fmt::format("data folder {} is missing: create it, or specify another folder", name));
+                return unusable(std::format("data folder {} is missing: create it, or specify another folder", name));
             case ENOTDIR:
-                return unusable(fmt::format("data folder {} is not a folder", name), "specify a folder instead");
+                return unusable(std::format("data folder {} is not a folder", name), "specify a folder instead");
             case EACCES: return explain(folders, {}, EACCES);
             default:
-                return unusable(fmt::format("cannot open data folder {}: {}", name, reason_of(data.error())),
+                return unusable(std::format("cannot open data folder {}: {}", name, reason_of(data.error())),
                                 "check its path and its disk");
         }
     }
@@ -159,15 +159,15 @@ Result<Folders> open_data_folder(const std::filesystem::path& path, std::optiona
     if (!type || !volume) return unusable((type ? volume.error() : type.error()).cause, "check that it is mounted");
     if (const char* kind = unfit_name(magic.value_or(*type))) {
         return unusable(
-            fmt::format("data folder {} is on {}, where shared memory mappings and fsync cannot be relied on", name,
+            std::format("data folder {} is on {}, where shared memory mappings and fsync cannot be relied on", name,
                         kind),
             "move it to a local file system (with Docker: a named volume)");
     }
     if (old_ledger == OldLedger::refuse || !old_format_of(folders)) ANEL_TRY(check_folder_version(folders));
     if (data->find(mirror_state_name)) {
         return unusable(
-            fmt::format("{} is the target of anel mirror, not a data folder", name),
-            fmt::format("specify another folder, or stop the mirror and remove {}/{}", name, mirror_state_name));
+            std::format("{} is the target of anel mirror, not a data folder", name),
+            std::format("specify another folder, or stop the mirror and remove {}/{}", name, mirror_state_name));
     }
     if (volume->is_read_only) return explain(folders, {}, EROFS);
     if (const auto writable = data->check_access(".", W_OK | X_OK); !writable)
@@ -179,7 +179,7 @@ Result<Folders> open_data_folder(const std::filesystem::path& path, std::optiona
 Result<Folders> open_folder_to_read(const std::filesystem::path& path) {
     ANEL_TRY(enter_data_folder(path));
     auto data = Folder::open(path);
-    if (!data) return unusable(fmt::format("cannot open folder {}: {}", path.string(), reason_of(data.error())));
+    if (!data) return unusable(std::format("cannot open folder {}: {}", path.string(), reason_of(data.error())));
     return Folders{.path = path, .data = std::move(*data)};
 }
 
@@ -193,7 +193,7 @@ Result<Folder> make_folder(const Folders& folders, const Folder& parent, const s
     ANEL_TRY(parent.sync());
     auto folder = open_folder(parent, name);
     if (folder && !folder->valid()) {
-        return modified_externally(fmt::format("the folder {} was removed while it was being opened", name));
+        return modified_externally(std::format("the folder {} was removed while it was being opened", name));
     }
     return folder;
 }
@@ -225,7 +225,7 @@ Result<void> void_unfinished_ledger(const Folders& folders) {
 Result<void> try_file_system(const Folders& folders) {
     const auto lacks = [&](std::string_view what, const Error& error) -> Result<void> {
         if (error.error_number == ENOSPC || error.error_number == EDQUOT) return {};
-        return unusable(fmt::format("the file system of {} cannot {} ({}), which the ledger needs",
+        return unusable(std::format("the file system of {} cannot {} ({}), which the ledger needs",
                                     folders.path.string(), what, reason_of(error)),
                         "use a local ext4, xfs, btrfs or f2fs file system (with Docker: a named volume)");
     };
@@ -241,7 +241,7 @@ Result<void> try_file_system(const Folders& folders) {
         return written.error().code == ErrorCode::disk_full ? Result<void>{} : forward_error(written);
     }
     if (const auto synced = trial->sync(); !synced) return lacks("make a file durable (fsync)", synced.error());
-    const std::string name = fmt::format("trial-{:016x}", env().random());
+    const std::string name = std::format("trial-{:016x}", env().random());
     if (const auto linked = folders.anel.link(*trial, name); !linked)
         return lacks("create a hard link (linkat)", linked.error());
     const auto again = folders.anel.open_file(name, O_RDWR).value_or(File{});

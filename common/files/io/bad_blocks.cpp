@@ -1,13 +1,13 @@
 #include "common/files/io/bad_blocks.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <filesystem>
+#include "common/base/print_error.hpp"
 #include "common/files/users/permission_scope.hpp"
 
 namespace anel {
@@ -37,7 +37,7 @@ bool BadBlocks::is_bad(const File& file, std::uint64_t offset) {
     if (::pread(file.fd(), block.data(), block.size(), static_cast<off_t>(offset)) >= 0 || errno != EIO) return false;
     const auto& path = *files_.insert(real_path_of(file)).first;
     if (named_.emplace(path, offset).second)
-        fmt::print(stderr, "anel: the disk cannot read bytes {} to {} of {}\n", offset, offset + block_bytes, path);
+        print_error("anel: the disk cannot read bytes {} to {} of {}\n", offset, offset + block_bytes, path);
     return true;
 }
 

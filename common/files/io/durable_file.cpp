@@ -1,10 +1,10 @@
 #include "common/files/io/durable_file.hpp"
 
-#include <fmt/format.h>
 #include <linux/magic.h>
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <format>
 
 #include "common/files/io/env.hpp"
 #include "common/files/io/fail_points.hpp"
@@ -20,7 +20,7 @@ constexpr std::size_t random_digits = 16;
 
 std::string hidden_beginning(std::string_view kind) {
     constexpr std::size_t kind_bytes_max = 200;  // file names are limited to 255 bytes
-    return fmt::format(".{}.", kind.substr(0, kind_bytes_max));
+    return std::format(".{}.", kind.substr(0, kind_bytes_max));
 }
 
 /// Returns false if the file is already locked.
@@ -57,7 +57,7 @@ Result<NewFile> NewFile::create(const Folder& folder, const Options& options) {
     if (options.sweeps) remove_abandoned(folder, options.kind);
     return retry_on_race([&]() -> Result<NewFile> {
         auto hidden =
-            fmt::format("{}{:0{}x}{}", hidden_beginning(options.kind), env().random(), random_digits, hidden_ending);
+            std::format("{}{:0{}x}{}", hidden_beginning(options.kind), env().random(), random_digits, hidden_ending);
         auto created =
             ANEL_TRY(folder.create_hidden(hidden, options.name.empty() ? options.kind : options.name, options.mode));
         NewFile file{std::move(created), folder, options.kind, std::move(hidden)};

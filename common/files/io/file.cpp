@@ -1,6 +1,5 @@
 #include "common/files/io/file.hpp"
 
-#include <fmt/format.h>
 #include <linux/fs.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
@@ -10,6 +9,7 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
+#include <format>
 
 #include "common/base/assert.hpp"
 #include "common/files/io/bad_blocks.hpp"
@@ -57,7 +57,7 @@ Result<File> File::standard_input() {
 
 Result<File> File::in_memory(const char* name, std::string_view text) {
     Descriptor created{::memfd_create(name, MFD_CLOEXEC)};
-    if (const int error = errno; !created.valid()) return io_failure(fmt::format("store {} in memory", name), error);
+    if (const int error = errno; !created.valid()) return io_failure(std::format("store {} in memory", name), error);
     File file{std::move(created), name};
     ANEL_TRY(file.write({as_bytes(text)}, 0, "memory.write"));
     return file;

@@ -1,7 +1,6 @@
 #include "common/files/io/folder.hpp"
 
 #include <dirent.h>
-#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -9,6 +8,7 @@
 #include <array>
 #include <cerrno>
 #include <cstdio>
+#include <format>
 
 #include "common/files/io/fail_points.hpp"
 #include "common/files/io/mount_root.hpp"
@@ -62,10 +62,10 @@ std::string Folder::path_of(const std::string& name) const {
 }
 
 std::unexpected<Error> Folder::entry_failure(std::string_view verb, const std::string& name, int error) const {
-    auto failed = io_failure(fmt::format("{} {}", verb, path_of(name)), is_missing() ? ENOENT : error);
+    auto failed = io_failure(std::format("{} {}", verb, path_of(name)), is_missing() ? ENOENT : error);
     // The system says "No space left on device", which is confusing, because df shows free space.
     if (error == ENOSPC && volume().value_or(VolumeStatus{}).lacks_inodes())
-        failed.error().cause = fmt::format("cannot {} {}: no inodes are left (df -i)", verb, path_of(name));
+        failed.error().cause = std::format("cannot {} {}: no inodes are left (df -i)", verb, path_of(name));
     return failed;
 }
 
@@ -78,9 +78,9 @@ std::unexpected<Error> Folder::denied(const std::string& name) const {
         return failed;
     }
     failed.error().hint = parent.st_uid == ::geteuid() && file.st_uid == 0
-                              ? fmt::format("root owns it; if you put it there, run chown -R {}:{} {}", parent.st_uid,
+                              ? std::format("root owns it; if you put it there, run chown -R {}:{} {}", parent.st_uid,
                                             parent.st_gid, path_of(name))
-                              : fmt::format("run this as its owner (uid {}), or as a member of its group (gid {})",
+                              : std::format("run this as its owner (uid {}), or as a member of its group (gid {})",
                                             file.st_uid, file.st_gid);
     return failed;
 }
@@ -216,14 +216,14 @@ Result<void> Folder::rename(const std::string& from, const std::string& name) co
     const FileCall call{.kind = FileCall::rename, .folder = fd(), .name = name.c_str(), .from = from.c_str()};
     if (file_call(call, [&] { return ::renameat(fd(), call.from, fd(), call.name); }) == 0) return {};
     const int error = errno;
-    return entry_failure(fmt::format("rename {} to", from), name, error);
+    return entry_failure(std::format("rename {} to", from), name, error);
 }
 
 Result<void> Folder::move(const std::string& name, const Folder& to) const {
     const PermissionScope scope{user()};
     if (::renameat(fd(), name.c_str(), to.fd(), name.c_str()) == 0) return {};
     const int error = errno;
-    return to.cannot(fmt::format("move {} to", name), error);
+    return to.cannot(std::format("move {} to", name), error);
 }
 
 Result<bool> Folder::exchange(const std::string& one, const std::string& other) const {

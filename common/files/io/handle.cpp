@@ -1,13 +1,13 @@
 #include "common/files/io/handle.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sys/file.h>
 #include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <format>
 
 #include "common/files/io/io_errors.hpp"
 #include "common/files/io/system_calls.hpp"
@@ -23,10 +23,10 @@ const std::string& Handle::path() const {
     return opened_ ? opened_->path : none;
 }
 
-std::string Handle::stable_path() const { return fmt::format("/proc/self/fd/{}", fd()); }
+std::string Handle::stable_path() const { return std::format("/proc/self/fd/{}", fd()); }
 
 std::unexpected<Error> Handle::cannot(std::string_view verb, int error) const {
-    return io_failure(fmt::format("{} {}", verb, path()), is_missing() ? ENOENT : error);
+    return io_failure(std::format("{} {}", verb, path()), is_missing() ? ENOENT : error);
 }
 
 Result<FileStatus> Handle::status() const {

@@ -1,9 +1,8 @@
 #include "common/files/io/io_errors.hpp"
 
-#include <fmt/format.h>
-
 #include <cerrno>
 #include <cstring>
+#include <format>
 
 #include "common/files/users/permission_scope.hpp"
 
@@ -13,17 +12,17 @@ std::unexpected<Error> io_failure(std::string_view what, int error) {
     const auto code = error == ENOSPC || error == EDQUOT ? ErrorCode::disk_full : ErrorCode::io_failed;
     const char* why = error == ELOOP && refuses_links() ? "it is a symbolic link, which root does not follow here"
                                                         : std::strerror(error);
-    return std::unexpected{Error{code, fmt::format("cannot {}: {}", what, why), {}, error}};
+    return std::unexpected{Error{code, std::format("cannot {}: {}", what, why), {}, error}};
 }
 
 std::unexpected<Error> sync_failure(std::string_view what, int error) {
     return failure(ErrorCode::sync_failed,
-                   fmt::format("cannot sync {} to disk: {}; recent writes may be lost", what, std::strerror(error)));
+                   std::format("cannot sync {} to disk: {}; recent writes may be lost", what, std::strerror(error)));
 }
 
 std::unexpected<Error> not_stored(std::string_view what) {
     return failure(ErrorCode::sync_failed,
-                   fmt::format("part of {} is missing from the disk, although its sync succeeded", what),
+                   std::format("part of {} is missing from the disk, although its sync succeeded", what),
                    "check the disk and restart; if the error recurs, unmount and remount the volume first");
 }
 

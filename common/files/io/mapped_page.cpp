@@ -1,6 +1,5 @@
 #include "common/files/io/mapped_page.hpp"
 
-#include <fmt/format.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <sys/mman.h>
@@ -8,6 +7,7 @@
 
 #include <atomic>
 #include <cerrno>
+#include <format>
 
 #include "common/base/exit_status.hpp"
 #include "common/files/io/bad_blocks.hpp"
@@ -62,7 +62,7 @@ Result<MappedTail> MappedTail::map(const File& file, off_t begin, off_t end) {
     const auto bytes = static_cast<std::size_t>(end - begin);
     void* at = ::mmap(nullptr, bytes, PROT_READ, MAP_SHARED, file.fd(), begin);
     if (const int error = errno; at == MAP_FAILED)
-        return io_failure(fmt::format("map {} into memory to sync it", file.path()), error);
+        return io_failure(std::format("map {} into memory to sync it", file.path()), error);
     return MappedTail{at, begin, bytes};
 }
 
@@ -78,7 +78,7 @@ Result<MappedPage> MappedPage::map(const File& file, bool writable) {
     const auto& what = file.path();
     [[maybe_unused]] static const bool handled = handle_sigbus();
     if (BadBlocks::current() != nullptr && BadBlocks::current()->is_bad(file, 0))
-        return failure(ErrorCode::ledger_damaged, fmt::format("the first block of {} is unreadable", what));
+        return failure(ErrorCode::ledger_damaged, std::format("the first block of {} is unreadable", what));
     void* at = nullptr;
     const auto make = [&] {
         at = ::mmap(nullptr, bytes, writable ? PROT_READ | PROT_WRITE : PROT_READ, MAP_SHARED, fd, 0);
@@ -89,7 +89,7 @@ Result<MappedPage> MappedPage::map(const File& file, bool writable) {
         return reinterpret_cast<std::intptr_t>(at);
     };
     if (file_call({.kind = FileCall::map, .fd = fd}, make) == -1)
-        return io_failure(fmt::format("map {} into shared memory", what), errno);
+        return io_failure(std::format("map {} into shared memory", what), errno);
     MappedPage page;
     page.counters_.reset(static_cast<std::uint64_t*>(at));
     return page;

@@ -1,7 +1,6 @@
 #include "common/files/users/path_walk.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <grp.h>
 #include <linux/magic.h>
 #include <pwd.h>
@@ -12,6 +11,7 @@
 #include <array>
 #include <cerrno>
 #include <climits>
+#include <format>
 
 namespace anel {
 namespace {
@@ -26,7 +26,7 @@ bool is_other_user(uid_t uid) {
 }
 
 bool has_access_list(int file) {
-    return ::getxattr(fmt::format("/proc/self/fd/{}", file).c_str(), "system.posix_acl_access", nullptr, 0) > 0;
+    return ::getxattr(std::format("/proc/self/fd/{}", file).c_str(), "system.posix_acl_access", nullptr, 0) > 0;
 }
 
 }  // namespace

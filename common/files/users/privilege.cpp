@@ -1,7 +1,6 @@
 #include "common/files/users/privilege.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <linux/capability.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
@@ -10,6 +9,7 @@
 #include <array>
 #include <cerrno>
 #include <climits>
+#include <format>
 #include <list>
 #include <mutex>
 #include <optional>
@@ -156,7 +156,7 @@ struct stat owner_of(const PathWalk& folder) {
 Result<void> check_links(const PathWalk& walk, const fs::path& path, std::optional<uid_t> user = std::nullopt) {
     for (const auto& [uid, gid, groups] : walk.link_owners()) {
         if (uid == walk.status().st_uid && uid == user.value_or(uid) && walk.may_link_owners_read()) continue;
-        return unusable(fmt::format("{} contains a symbolic link owned by uid {} whose target has a different owner",
+        return unusable(std::format("{} contains a symbolic link owned by uid {} whose target has a different owner",
                                     path.string(), uid),
                         "if this is intended, specify the link's target instead");
     }
@@ -218,7 +218,7 @@ Result<std::optional<Credentials>> credentials_for(const struct stat& owned, con
     // EINVAL means that the user is not mapped in this namespace, so our capabilities do not apply to their files.
     if (error == EINVAL || !guard->caller.has(CAP_DAC_OVERRIDE)) return std::nullopt;
     return unusable(
-        fmt::format("{} belongs to uid {}, and this process cannot switch to that user", folder.string(), owned.st_uid),
+        std::format("{} belongs to uid {}, and this process cannot switch to that user", folder.string(), owned.st_uid),
         "run it as that user, or give it the capabilities SETUID and SETGID");
 }
 
@@ -253,7 +253,7 @@ PrivilegeGuard::~PrivilegeGuard() {
 Result<void> enter_data_folder(const fs::path& folder) {
     if (guard == nullptr || (is_in_data_folder() && place_of(folder.native()) != nullptr)) return {};
     if (is_in_data_folder())
-        return unusable(fmt::format("cannot use {} as a second data folder in the same command", folder.string()));
+        return unusable(std::format("cannot use {} as a second data folder in the same command", folder.string()));
     const PathWalk walk{folder};
     const auto owned = owner_of(walk);
     ANEL_TRY(check_links(walk, folder, walk.error() == 0 ? std::optional{owned.st_uid} : std::nullopt));
@@ -300,7 +300,7 @@ Result<fs::path> add_target_file(const fs::path& file) {
         std::array<char, PATH_MAX + 1> target{};
         if (::fstat(link.get(), &status) != 0 || ::readlinkat(link.get(), "", target.data(), PATH_MAX) < 0) break;
         if (guard != nullptr && status.st_uid != 0 && status.st_uid != guard->caller.account.uid) {
-            return unusable(fmt::format("{} is a symbolic link owned by uid {}", path.string(), status.st_uid),
+            return unusable(std::format("{} is a symbolic link owned by uid {}", path.string(), status.st_uid),
                             "if this is intended, specify the link's target instead");
         }
         path = path.parent_path() / target.data();
@@ -343,7 +343,7 @@ fs::path reachable(const fs::path& path) {
     auto* place = place_of(path.native());
     if (place == nullptr || !place->is_guarded) return path;
     // If pin() fails and returns -1, the resulting path does not exist, so any use of it fails.
-    return fmt::format("/proc/self/fd/{}/{}", pin(*place), below(*place, path.native()));
+    return std::format("/proc/self/fd/{}/{}", pin(*place), below(*place, path.native()));
 }
 
 int open_guarded(int folder, const char* name, int flags, mode_t mode) {

@@ -1,8 +1,7 @@
 #include "common/protocol/msgpack/field_reader.hpp"
 
-#include <fmt/format.h>
-
 #include <cmath>
+#include <format>
 #include <msgpack.hpp>
 
 namespace anel {
@@ -91,11 +90,11 @@ std::string describe(const ParsedValue& value) {
         case ValueType::negative: return std::to_string(static_cast<std::int64_t>(value.number));
         case ValueType::floating:
             if (!std::isfinite(value.real)) return "a float that is not finite";
-            return is_whole(value.real) ? fmt::format("{}", value.real) : "a float with a fraction";
-        case ValueType::str: return fmt::format("a string of length {}", value.number);
-        case ValueType::bin: return fmt::format("binary of length {}", value.number);
+            return is_whole(value.real) ? std::format("{:.16g}", value.real) : "a float with a fraction";
+        case ValueType::str: return std::format("a string of length {}", value.number);
+        case ValueType::bin: return std::format("binary of length {}", value.number);
         case ValueType::extension: return "an extension";
-        case ValueType::array: return fmt::format("an array of length {}", value.number);
+        case ValueType::array: return std::format("an array of length {}", value.number);
         case ValueType::map: return "a map";
     }
     return "cut off by the end of the frame";
@@ -165,12 +164,12 @@ bool FieldReader::skip(std::uint64_t count) {
 
 Result<FieldReader::Head> FieldReader::head(std::uint64_t version, std::string_view name) {
     const auto elements = array(2);
-    if (!elements) return wrong(name, fmt::format("an array [{}, kind, ...]", version));
+    if (!elements) return wrong(name, std::format("an array [{}, kind, ...]", version));
     const auto sent = number();
     if (!sent) return wrong("the version", std::to_string(version));
     if (*sent != version) {
         return failure(ErrorCode::unsupported,
-                       fmt::format("version {} is not supported, only version {}", *sent, version));
+                       std::format("version {} is not supported, only version {}", *sent, version));
     }
     const auto kind = text();
     if (!kind) return wrong("the kind", "a string");
@@ -179,7 +178,7 @@ Result<FieldReader::Head> FieldReader::head(std::uint64_t version, std::string_v
 
 std::unexpected<Error> FieldReader::wrong(std::string_view field, std::string_view allowed) const {
     const auto found = ok() || refused_->empty() ? "missing" : describe(first_value(*refused_));
-    return failure(ErrorCode::malformed, fmt::format("{} is {}; it must be {}", field, found, allowed));
+    return failure(ErrorCode::malformed, std::format("{} is {}; it must be {}", field, found, allowed));
 }
 
 }  // namespace anel

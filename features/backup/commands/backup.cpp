@@ -1,12 +1,15 @@
 // `anel backup` copies a whole ledger, even while the ring is running.
 // `anel migrate` copies a stopped ring's ledger once for each destination machine.
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 
+#include <format>
+#include <print>
+
+#include "common/base/print_error.hpp"
 #include "common/cli/console.hpp"
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/users/permissions.hpp"
 #include "common/os/clock.hpp"
+#include "common/text/concat.hpp"
 #include "common/text/lines.hpp"
 #include "common/text/plural.hpp"
 #include "features/backup/backup.hpp"
@@ -28,7 +31,7 @@ namespace {
 /// because a ring cannot be started from such a backup.
 std::string how_to_restore(const BackupReport& report, const BackupFlags& flags) {
     if (was_moved(flags.folder)) return {};
-    return fmt::format("To restore: anel restore {} FOLDER{}", flags.target,
+    return std::format("To restore: anel restore {} FOLDER{}", flags.target,
                        report.is_of_replica ? ", with --replica for a node with ANEL_LEDGER" : "");
 }
 
@@ -67,25 +70,25 @@ void print_report(BackupReport report, const BackupFlags& flags, bool is_current
                            {"checked_from", report.check.checked_from},
                            {"findings", json_of(report.check.findings)}});
     }
-    if (const auto* loss = report.check.find(FindingKind::accepted_loss)) fmt::print("{}\n", loss->line());
+    if (const auto* loss = report.check.find(FindingKind::accepted_loss)) std::print("{}\n", loss->line());
     const auto advice = how_to_restore(report, flags);
     if (report.updated_from) {
-        fmt::print("updated: from sequence {} to {}, now {} of output\n", report.updated_from->value,
+        std::print("updated: from sequence {} to {}, now {} of output\n", report.updated_from->value,
                    report.last_sequence.value, plural(report.output_bytes, "byte"));
-        for (const auto& name : report.replaced) fmt::print("replaced: {}, which was missing or damaged\n", name);
-        if (flags.verify) fmt::print("checked: everything\n");
+        for (const auto& name : report.replaced) std::print("replaced: {}, which was missing or damaged\n", name);
+        if (flags.verify) std::print("checked: everything\n");
         else
-            fmt::print("checked: the journal, and the output from byte {} on; anel verify {} checks everything\n",
+            std::print("checked: the journal, and the output from byte {} on; anel verify {} checks everything\n",
                        report.check.checked_from, flags.target);
-        if (!advice.empty()) fmt::print("{}\n", advice);
+        if (!advice.empty()) std::print("{}\n", advice);
         return;
     }
-    fmt::print("copied: {}, {}, {} of output\n", plural(report.last_round.value, "round"),
+    std::print("copied: {}, {}, {} of output\n", plural(report.last_round.value, "round"),
                plural(report.last_sequence.value, "message"), plural(report.output_bytes, "byte"));
     if (!report.is_intact()) return;
     const auto* state =
         report.check.has(FindingKind::file_missing) ? "has all the files that still exist" : "is complete";
-    fmt::print("verified: the copy {}{}{}\n", state, advice.empty() ? "" : ". ", advice);
+    std::print("verified: the copy {}{}{}\n", state, advice.empty() ? "" : ". ", advice);
 }
 
 /// Records the time of the backup in the data folder, so that the nodes can report its age. The file is written as the
@@ -99,10 +102,10 @@ Result<void> record_backup(const std::string& folder, std::chrono::sys_seconds b
 }
 
 std::unexpected<Error> old_damage_error(const BackupReport& report, const BackupFlags& flags) {
-    return modified_externally(fmt::format(
+    return modified_externally(std::format(
         "the new messages are backed up, but the backup in {} is damaged: {}. The data folder has no intact copy of "
         "those messages either. Restore an intact copy of the file, or keep this backup, and back up into a new folder",
-        flags.target, fmt::join(report.damage, "; ")));
+        flags.target, join(report.damage, "; ")));
 }
 
 /// Updates the backup and its hold, and lets the nodes know whether that has worked.
@@ -118,15 +121,15 @@ Result<BackupReport> update_with_hold(const BackupFlags& flags, const Progress& 
 
 void describe_hold(const BackupHold& hold, const BackupFlags& flags) {
     if (!hold.created()) return;
-    fmt::print(stderr,
-               "anel backup: from now on, nothing is deleted that this backup lacks. If you stop "
-               "updating it, release its hold: anel reader remove {} {}\n",
-               *hold.created(), flags.folder);
+    print_error(
+        "anel backup: from now on, nothing is deleted that this backup lacks. If you stop "
+        "updating it, release its hold: anel reader remove {} {}\n",
+        *hold.created(), flags.folder);
     for (const auto& name : hold.others()) {
-        fmt::print(stderr,
-                   "anel backup: an earlier backup at this path still has a hold. Unless you will update that one too, "
-                   "run anel reader remove {} {}\n",
-                   name, flags.folder);
+        print_error(
+            "anel backup: an earlier backup at this path still has a hold. Unless you will update that one too, "
+            "run anel reader remove {} {}\n",
+            name, flags.folder);
     }
 }
 
@@ -134,8 +137,8 @@ void describe_hold(const BackupHold& hold, const BackupFlags& flags) {
 void warn_of_gap(const std::string& folder) {
     const auto source = open_to_read(folder);
     if (const auto missing = source ? source->output.first_missing().value_or(std::nullopt) : std::nullopt) {
-        fmt::print(stderr, "anel backup: in the original, {}{}: {}\n", rotated_name(missing->number), missing_oldest,
-                   missing_oldest_hint(folder));
+        print_error("anel backup: in the original, {}{}: {}\n", rotated_name(missing->number), missing_oldest,
+                    missing_oldest_hint(folder));
     }
 }
 
@@ -143,10 +146,10 @@ void warn_of_gap(const std::string& folder) {
 int report_missing_hold(const std::string& folder, const Error& why) {
     const auto source = open_to_read(folder);
     const bool may_delete = source && read_settings(source->folders).value_or(OutputSettings{}).retention.any();
-    fmt::print(stderr,
-               "anel backup: the backup is complete, but retention will not wait for its next update: {}. The command "
-               "must be able to write to {}\n",
-               why.cause, folder);
+    print_error(
+        "anel backup: the backup is complete, but retention will not wait for its next update: {}. The command "
+        "must be able to write to {}\n",
+        why.cause, folder);
     return may_delete && why.code != ErrorCode::disk_full ? exit_incomplete : exit_success;
 }
 
@@ -167,7 +170,7 @@ int run_backup(const BackupFlags& flags) {
     if (!report) return fail("backup", report.error());
     warn_if_moved("backup", flags.folder);
     if (const auto* gap = report->check.find(FindingKind::file_missing)) {
-        fmt::print(stderr, "anel backup: in both the backup and the original, {}\n", gap->line());
+        print_error("anel backup: in both the backup and the original, {}\n", gap->line());
     } else {
         warn_of_gap(flags.folder);
     }
@@ -175,14 +178,13 @@ int run_backup(const BackupFlags& flags) {
     if (!report->damage.empty())
         return fail("backup", old_damage_error(*report, flags).error().message(), exit_incomplete);
     if (!lag.empty()) {
-        fmt::print(
-            stderr,
+        print_error(
             "anel backup: {} is a replica, and {}. The backup may lack acked messages, and does not count as fresh\n",
             flags.folder, lag);
     } else if (const auto recorded = flags.update ? record_backup(flags.folder, begun, *report) : Result<void>{};
                !recorded) {
-        fmt::print(stderr, "anel backup: the backup is complete, but anel status will not show its age: {}\n",
-                   recorded.error().cause);
+        print_error("anel backup: the backup is complete, but anel status will not show its age: {}\n",
+                    recorded.error().cause);
     }
     return hold.error() ? report_missing_hold(flags.folder, *hold.error()) : exit_success;
 }
@@ -193,15 +195,15 @@ int run_migrate(const MigrateFlags& flags) {
         migrate(flags.folder, {flags.targets.begin(), flags.targets.end()}, ProgressLine{"migrate"}.callback());
     if (!copied) return fail("migrate", copied.error());
     if (copied->was_copied_before) {
-        fmt::print("finished: an earlier run already made these copies\n");
+        std::print("finished: an earlier run already made these copies\n");
     } else {
-        fmt::print("copied and verified: {}, {}, {} of output\n", plural(copied->copy.last_round.value, "round"),
+        std::print("copied and verified: {}, {}, {} of output\n", plural(copied->copy.last_round.value, "round"),
                    plural(copied->copy.last_sequence.value, "message"), plural(copied->copy.output_bytes, "byte"));
     }
     if (copied->is_adopted) {
-        fmt::print("{} is a replica, so the copies start a new ledger that continues from it.\n", flags.folder);
+        std::print("{} is a replica, so the copies start a new ledger that continues from it.\n", flags.folder);
     }
-    fmt::print(
+    std::print(
         "{} is now closed: nodes will refuse to start on it.\n"
         "Move each copy to its machine, and start its node there with ANEL_LEDGER. The node on {} creates the log, and "
         "the others wait for it.\n",

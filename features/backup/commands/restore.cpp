@@ -1,10 +1,10 @@
 // `anel restore`: turns a backup into a data folder.
 #include "features/backup/restore.hpp"
 
-#include <fmt/format.h>
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <print>
 
 #include "common/cli/console.hpp"
 #include "common/files/io/bad_blocks.hpp"
@@ -32,16 +32,16 @@ std::optional<mode_t> prepare_package_modes(const std::filesystem::path& folder)
 }
 
 void print_reservations(const RestoreReport& report, const RestoreFlags& flags) {
-    if (!report.unerased.empty()) fmt::print("erased in the original, but back now: {}\n", report.unerased.text());
-    fmt::print("any later erasure that did not include this backup is undone; repeat it with anel erase\n");
+    if (!report.unerased.empty()) std::print("erased in the original, but back now: {}\n", report.unerased.text());
+    std::print("any later erasure that did not include this backup is undone; repeat it with anel erase\n");
     if (report.files_left_out > 0) {
-        fmt::print("left out: {}, with the messages before sequence {}. Keep {}, which still has them\n",
+        std::print("left out: {}, with the messages before sequence {}. Keep {}, which still has them\n",
                    plural(report.files_left_out, "old file"), report.first_sequence.value, flags.backup);
     }
     if (std::ranges::any_of(report.findings, [](const VerifyFinding& finding) {
             return finding.kind == FindingKind::incomplete && finding.text.starts_with(".anel/");
         })) {
-        fmt::print(
+        std::print(
             "not verified: keys and settings that differ from the backup's list are left out, and cursors that "
             "it does not confirm are rewound\n");
     }
@@ -80,16 +80,16 @@ int run_restore(const RestoreFlags& flags) {
         return exit_success;
     }
     for (const auto& finding : report->findings) {
-        if (finding.is_fault) fmt::print("{}: {}\n", flags.accept_loss ? "accepted" : "repaired", finding.text);
-        else fmt::print("{}\n", finding.line());
+        if (finding.is_fault) std::print("{}: {}\n", flags.accept_loss ? "accepted" : "repaired", finding.text);
+        else std::print("{}\n", finding.line());
     }
     print_reservations(*report, flags);
-    fmt::print("restored and verified: {} of output, up to sequence {}. Start {} on {}\n",
+    std::print("restored and verified: {} of output, up to sequence {}. Start {} on {}\n",
                plural(report->output_bytes - report->removed_bytes, "byte"), report->last_sequence.value,
                flags.replica ? "the node with ANEL_LEDGER" : "the ring", flags.folder);
     if (flags.replica) return exit_success;
     if (report->is_of_replica)
-        fmt::print("This is a standalone ring. To rejoin a ring on several machines, use --replica instead.\n");
+        std::print("This is a standalone ring. To rejoin a ring on several machines, use --replica instead.\n");
     print_restored_keys(flags.folder);
     return exit_success;
 }

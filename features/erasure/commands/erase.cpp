@@ -1,10 +1,9 @@
 // `anel erase`: checks the request, says what it selects, and erases that in the folder and in the named backups.
 #include "features/erasure/erase.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
+#include <format>
+#include <print>
 
 #include "common/cli/console.hpp"
 #include "common/files/data_folder/errors.hpp"
@@ -48,7 +47,7 @@ Result<ErasureSelection> choose_selection(const EraseFlags& flags) {
     if (trimmed(reason).empty() || reason.size() > reason_bytes_max || !is_utf8(reason) ||
         std::ranges::any_of(reason, is_control))
         return invalid_value("--reason", reason,
-                             fmt::format("one line of text, with at most {} bytes", reason_bytes_max));
+                             std::format("one line of text, with at most {} bytes", reason_bytes_max));
     if (flags.sequences.empty() && !flags.since && !flags.until && !flags.filter.is_given())
         return failure(ErrorCode::bad_configuration, "nothing is selected; use --sequence, --where or another filter");
     ANEL_TRY(check_is_fixed("--since", flags.since));
@@ -72,7 +71,7 @@ Result<void> check_can_erase(const OpenedLedger& ledger) {
     if (!is_jsonl(ledger.file.identity().format)) {
         return unusable(
             "the classic format has no room for the hash of an erased message",
-            fmt::format("start a new ring with ANEL_FORMAT=jsonl, and copy the other messages with: anel read "
+            std::format("start a new ring with ANEL_FORMAT=jsonl, and copy the other messages with: anel read "
                         "{} -z --exclude TEXT | anel send -z --nodes NEW_NODES -. Then delete the old folder "
                         "and its backups",
                         folder));
@@ -80,7 +79,7 @@ Result<void> check_can_erase(const OpenedLedger& ledger) {
     if (!ANEL_TRY(is_bound_to_log(folders))) return {};
     return unusable(
         "a ring on NATS cannot erase, because its stream allows no deletion",
-        fmt::format("stop all nodes, and run: anel backup {} COPY; anel restore COPY SINGLE. Start a node on "
+        std::format("stop all nodes, and run: anel backup {} COPY; anel restore COPY SINGLE. Start a node on "
                     "SINGLE, erase there, and stop it. Then run anel migrate SINGLE with a new folder for "
                     "each machine, and use a new name in ANEL_LEDGER. Finally, delete the old stream and "
                     "folders, and COPY",
@@ -90,9 +89,9 @@ Result<void> check_can_erase(const OpenedLedger& ledger) {
 Result<void> check_is_backup_of(const OpenedLedger& ledger, const std::string& backup) {
     const auto copy = ANEL_TRY(open_to_read(backup));
     if (!ANEL_TRY(has_marker(copy.folders, Marker::backup)))
-        return unusable(fmt::format("--also: {} is not a backup", backup), "");
+        return unusable(std::format("--also: {} is not a backup", backup), "");
     if (copy.file.identity().id == ledger.file.identity().id) return {};
-    return unusable(fmt::format("--also: {} holds a different ledger from {}", backup, ledger.folders.path.string()),
+    return unusable(std::format("--also: {} holds a different ledger from {}", backup, ledger.folders.path.string()),
                     "if it is from before a restore or an adoption, delete it, and make a new backup");
 }
 
@@ -104,14 +103,14 @@ public:
         ANEL_TRY(open());
         ANEL_TRY(select());
         progress_.clear();
-        if (!records_.empty()) fmt::print("left alone, as the record of an erasure: {}\n", records_.text());
+        if (!records_.empty()) std::print("left alone, as the record of an erasure: {}\n", records_.text());
         if (!flags_.yes) return preview();
         if (!wanted_.without(listed_).empty()) ANEL_TRY(check_can_record());
         if (!interrupted_.sequences.empty()) ANEL_TRY(erase(interrupted_, "finished an interrupted erasure of"));
         const auto rest = wanted_.without(interrupted_.sequences);
         if (!rest.empty()) ANEL_TRY(erase({rest, flags_.reason}, "erased"));
         else if (interrupted_.sequences.empty())
-            fmt::print("nothing to erase: no selected message has its text in {}\n", flags_.folder);
+            std::print("nothing to erase: no selected message has its text in {}\n", flags_.folder);
         for (auto& [backup, sequences] : in_backups_) {
             // An update may have copied some of the text in the meantime.
             const auto listed = ANEL_TRY(read_erased(folders_));
@@ -119,7 +118,7 @@ public:
             sequences.add(copied.without(copied.without(listed)));
             ANEL_TRY(erase_in_backup(flags_.folder, backup, sequences, options_));
             progress_.clear();
-            fmt::print("erased {} in {}\n", plural(sequences.count(), "message"), backup);
+            std::print("erased {} in {}\n", plural(sequences.count(), "message"), backup);
         }
         return name_other_copies();
     }
@@ -153,7 +152,7 @@ private:
         const auto bounds = ANEL_TRY(reader.find({}));
         const auto named = selection_.sequences.value_or(SequenceSet{});
         if (const auto beyond = named.first_from(bounds.end.next())) {
-            return read_failure(ReadFault::malformed, fmt::format("there is no sequence {}: the log ends with {}",
+            return read_failure(ReadFault::malformed, std::format("there is no sequence {}: the log ends with {}",
                                                                   beyond->value, bounds.end.value));
         }
         wanted_ = ANEL_TRY(find_unerased(reader, listed_));
@@ -174,7 +173,7 @@ private:
         if (wanted_.ranges().size() + listed_.ranges().size() <= erased_ranges_max) return {};
         return read_failure(
             ReadFault::unreadable,
-            fmt::format("a log can have {} separate ranges of erased messages; to remove more, copy the "
+            std::format("a log can have {} separate ranges of erased messages; to remove more, copy the "
                         "other messages to a new ring",
                         erased_ranges_max));
     }
@@ -193,11 +192,11 @@ private:
 
     int preview() {
         if (!interrupted_.sequences.empty())
-            fmt::print("would finish an interrupted erasure of {}\n", interrupted_.sequences.text());
-        fmt::print("would erase {}{}\n", plural(wanted_.count(), "message"),
+            std::print("would finish an interrupted erasure of {}\n", interrupted_.sequences.text());
+        std::print("would erase {}{}\n", plural(wanted_.count(), "message"),
                    wanted_.empty() ? "" : ": " + wanted_.text());
         for (const auto& [backup, sequences] : in_backups_)
-            fmt::print("would erase {} in {}\n", plural(sequences.count(), "message"), backup);
+            std::print("would erase {} in {}\n", plural(sequences.count(), "message"), backup);
         return fail("erase", "nothing was changed. An erasure cannot be undone; to confirm it, add --yes",
                     exit_incomplete);
     }
@@ -206,7 +205,7 @@ private:
         recorded_ = {};
         const auto files = ANEL_TRY(erase_in_folder(folders_, erasure, options_));
         progress_.clear();
-        fmt::print("{} {} in {}{}\n", verb, plural(erasure.sequences.count(), "message"), plural(files, "file"),
+        std::print("{} {} in {}{}\n", verb, plural(erasure.sequences.count(), "message"), plural(files, "file"),
                    recorded_.empty() ? "" : "; recorded as " + recorded_.text());
         std::fflush(stdout);
         return {};
@@ -219,7 +218,7 @@ private:
         auto lines = ANEL_TRY(find_copies_aside(reader, erased));
         for (auto& line : ANEL_TRY(find_backups_with(folders_, erased, selection_, options_.timeout)))
             lines.push_back(std::move(line));
-        fmt::print("{}", out_of_reach);
+        std::print("{}", out_of_reach);
         std::fflush(stdout);
         for (const auto& line : lines) fail("erase", line, exit_incomplete);
         const bool is_refused =

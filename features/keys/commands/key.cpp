@@ -1,21 +1,23 @@
 // `anel key`: creates, lists and revokes client keys.
 #include <fcntl.h>
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
+#include <format>
 #include <memory>
 #include <optional>
+#include <print>
 #include <set>
 
+#include "common/base/print_error.hpp"
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
 #include "common/files/io/durable_file.hpp"
 #include "common/files/users/privilege.hpp"
+#include "common/text/concat.hpp"
 #include "common/text/plural.hpp"
 #include "features/command_support/this_machine.hpp"
 #include "features/keys/commands/commands.hpp"
@@ -47,7 +49,7 @@ auto refusal(std::string cause, Hint hint = {}) {
 /// Client names are restricted because they are also used as file names.
 Result<void> check_client_name(const std::string& name) {
     if (is_client_name(name)) return {};
-    return refusal(fmt::format("'{}' is not a valid client name", name),
+    return refusal(std::format("'{}' is not a valid client name", name),
                    "use 1 to 40 letters, digits, '.', '_' and '-'");
 }
 
@@ -58,7 +60,7 @@ Result<Certificate> make_certificate(const KeyOptions& options) {
         return refusal("--ids and --rights must not contain quotes or line breaks");
     auto pair = ANEL_TRY(new_key_pair());
     Certificate made{pair.public_key, pair.secret, {}};
-    made.metadata["ids"] = options.ids.empty() ? fmt::format("{0}, {0}/*", options.name) : options.ids;
+    made.metadata["ids"] = options.ids.empty() ? std::format("{0}, {0}/*", options.name) : options.ids;
     if (!options.rights.empty()) made.metadata["rights"] = options.rights;
     if (options.rate) made.metadata["rate"] = std::to_string(*options.rate);
     const auto rights = rights_of(made, options.name);
@@ -85,7 +87,7 @@ Result<Folder> write_for_client(const std::string& path, const Certificate& cert
 Result<std::optional<KeySet>> ring_keys_of(const Folders& folders) {
     if (auto shared = ANEL_TRY(read_shared_keys(folders))) return std::move(shared->set);
     if (!ANEL_TRY(is_replica(folders))) return std::nullopt;
-    return refusal(fmt::format("{} belongs to a ring on several machines, but has not received its keys yet",
+    return refusal(std::format("{} belongs to a ring on several machines, but has not received its keys yet",
                                folders.path.string()),
                    "start its node");
 }
@@ -95,17 +97,17 @@ void print_holders(std::FILE* to, const SharedKeys& keys) {
     std::set<std::uint64_t> nodes;
     for (const auto& [index, holder] : keys.nodes) {
         nodes.insert(holder.node);
-        if (!holder.warning.empty()) fmt::print(stderr, "warning: {}\n", warning_of(holder));
+        if (!holder.warning.empty()) print_error("warning: {}\n", warning_of(holder));
     }
-    fmt::print(
+    std::print(
         to,
         "Done on all machines: nodes {} have the change, and any other node will apply it before serving clients.\n",
-        fmt::join(nodes, ", "));
+        join(nodes, ", "));
 }
 
 auto name_is_taken(const std::string& name) {
-    return refusal(fmt::format("{} already has a key", name),
-                   fmt::format("choose another name, or revoke that key with anel key remove {}", name));
+    return refusal(std::format("{} already has a key", name),
+                   std::format("choose another name, or revoke that key with anel key remove {}", name));
 }
 
 /// Adds a key to the current set `ring`, and returns the updated keys.
@@ -141,9 +143,9 @@ void print_same_sender(std::FILE* to, const std::vector<ClientFile>& others, con
             names.push_back(other.name);
     }
     if (names.empty() || !rights.push) return;
-    fmt::print(to,
+    std::print(to,
                "This key joins the sender of {}: they have the same first id, {}, and share their idempotency keys.\n",
-               fmt::join(names, ", "), rights.ids.front());
+               join(names, ", "), rights.ids.front());
 }
 
 Result<int> make_key(const KeyOptions& options) {
@@ -171,15 +173,15 @@ Result<int> make_key(const KeyOptions& options) {
         if (!prints) out.try_remove(std::filesystem::path{path}.filename());
         return std::unexpected{added.error()};
     }
-    if (prints) fmt::print("{}", text_of(certificate));
-    else fmt::print("{}: give this file to the client, which passes it with --key or ANEL_KEY\n", path);
+    if (prints) std::print("{}", text_of(certificate));
+    else std::print("{}: give this file to the client, which passes it with --key or ANEL_KEY\n", path);
     if (!added) return std::unexpected{added.error()};
     std::FILE* to = prints ? stderr : stdout;
-    if (is_first) fmt::print(to, "This is the first key: the ring now accepts only clients with a key.\n");
+    if (is_first) std::print(to, "This is the first key: the ring now accepts only clients with a key.\n");
     print_same_sender(to, others, ANEL_TRY(rights_of(certificate, options.name)));
     if (ring) print_holders(to, *added);
     if (!folders.anel.has("ledger").value_or(true)) {
-        fmt::print(to,
+        std::print(to,
                    "There is no ledger in {} yet. The key will apply to the ring that starts there, unless it is a "
                    "replicated ring that has used keys before.\n",
                    options.data);
@@ -197,28 +199,28 @@ Result<int> list_keys(const Folders& folders, const KeyOptions& options) {
     for (const auto& file : files) {
         const auto& name = file.name;
         if (!file.rights) {
-            exit_code = fail("key", fmt::format("{} is not authorized: {}", name, file.rights.error().message()),
+            exit_code = fail("key", std::format("{} is not authorized: {}", name, file.rights.error().message()),
                              exit_incomplete);
             continue;
         }
         const auto& [ids, push, read, rate] = *file.rights;
         if (!options.json) {
-            if (list.empty()) fmt::print(row, "NAME", width, "RIGHTS", "BYTES/S", "IDS");
-            fmt::print(row, name, width,
+            if (list.empty()) std::print(row, "NAME", width, "RIGHTS", "BYTES/S", "IDS");
+            std::print(row, name, width,
                        !push  ? "read"
                        : read ? "push,read"
                               : "push",
-                       rate == 0 ? "no limit" : std::to_string(rate), fmt::join(ids, ", "));
+                       rate == 0 ? "no limit" : std::to_string(rate), join(ids, ", "));
         }
         list.push_back({{"name", name}, {"ids", ids}, {"push", push}, {"read", read}, {"rate", rate}});
     }
     if (const auto waiting = key_changes(folders); waiting && !waiting->empty()) {
-        exit_code = fail("key", fmt::format("{} not yet applied to the ring", plural(waiting->size(), "change")),
+        exit_code = fail("key", std::format("{} not yet applied to the ring", plural(waiting->size(), "change")),
                          exit_incomplete);
     }
     if (options.json) print_json({{"keys", list}});
     else if (files.empty())
-        fmt::print("{}\n",
+        std::print("{}\n",
                    keys_are_needed(folders).value_or(true)
                        ? no_client_keys_warning
                        : "no client has a key: the ring is open to every user of this machine who may read its output");
@@ -227,13 +229,13 @@ Result<int> list_keys(const Folders& folders, const KeyOptions& options) {
 
 auto last_key_error(const std::string& name) {
     return refusal(
-        fmt::format(
+        std::format(
             "{} has the last key, and removing it opens the ring to every user of this machine who may read its output",
             name),
         "create another key first, or pass --open");
 }
 
-auto has_no_key(const std::string& name) { return refusal(fmt::format("{} has no key; see anel key list", name)); }
+auto has_no_key(const std::string& name) { return refusal(std::format("{} has no key; see anel key list", name)); }
 
 /// @param ring  the keys without pending changes, so that the user can retry a removal that is still queued
 Result<int> remove_from_ring(const Folders& folders, const KeySet& ring, const KeyOptions& options) {
@@ -257,7 +259,7 @@ void warn_of_orphaned_readers(const Folders& folders, const std::vector<ClientFi
                               const std::string& removed) {
     if (!keys_are_needed(folders).value_or(true)) return;  // in an open ring, anyone can use any reader
     const auto readers = list_readers(folders);
-    if (!readers) return fmt::print(stderr, "warning: cannot check the named readers: {}\n", readers.error().message());
+    if (!readers) return print_error("warning: cannot check the named readers: {}\n", readers.error().message());
     for (const auto& reader : *readers) {
         std::set<std::string> users;
         if (reader.key == removed) users.insert(removed);
@@ -267,10 +269,10 @@ void warn_of_orphaned_readers(const Folders& folders, const std::vector<ClientFi
                 users.insert(file.name);
         }
         if (users != std::set{removed}) continue;
-        fmt::print(stderr,
-                   "warning: the reader {0} no longer has a key, but still blocks retention after sequence {1}: delete "
-                   "it (anel reader remove {0}), or give it a new key (anel key new NAME --ids {2})\n",
-                   reader.name, reader.committed_to.value, reader.key);
+        print_error(
+            "warning: the reader {0} no longer has a key, but still blocks retention after sequence {1}: delete "
+            "it (anel reader remove {0}), or give it a new key (anel key new NAME --ids {2})\n",
+            reader.name, reader.committed_to.value, reader.key);
     }
 }
 
@@ -282,7 +284,7 @@ Result<int> remove_key(const Folders& folders, const KeyOptions& options) {
     if (std::ranges::count(all, options.name, &ClientFile::name) == 0) ANEL_TRY(check_client_name(options.name));
     for (const auto& file : all) {
         if (!file.is_secret || file.name != options.name || !file.rights) continue;
-        return refusal(fmt::format("{} is a secret mounted from outside the data folder; empty its source file instead",
+        return refusal(std::format("{} is a secret mounted from outside the data folder; empty its source file instead",
                                    file.path.string()));
     }
     if (const auto ring = ANEL_TRY(ring_keys_of(folders))) {
@@ -301,7 +303,7 @@ Result<int> remove_key(const Folders& folders, const KeyOptions& options) {
     for (const auto& file : left) {
         if (!file.rights || gone == all.end() || file.key != gone->key) continue;
         return fail("key",
-                    fmt::format("{} is still authorized, because {} has the same key; remove that file too",
+                    std::format("{} is still authorized, because {} has the same key; remove that file too",
                                 options.name, file.path.string()),
                     exit_incomplete);
     }
@@ -342,7 +344,7 @@ std::vector<std::string> clients_in(const std::filesystem::path& data) {
 void print_restored_keys(const std::filesystem::path& data) {
     const auto folders = open_key_folders(data);
     if (!folders || !keys_are_needed(*folders).value_or(true)) return;
-    fmt::print(
+    std::print(
         "Keys were restored from the backup. Repeat any anel key new or anel key remove that you ran after it was "
         "taken:\n");
     if (const auto listed = list_keys(*folders, {}); !listed) fail("key", listed.error());

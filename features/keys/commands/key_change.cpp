@@ -1,14 +1,15 @@
 // Changes the keys of a replicated ring. `anel key` does this through the local node, which is connected to the NATS
 // servers.
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <chrono>
 #include <cstdio>
+#include <format>
 #include <set>
 #include <thread>
 #include <utility>
 
+#include "common/base/print_error.hpp"
+#include "common/text/concat.hpp"
 #include "features/keys/commands/key.hpp"
 #include "ring/ledger/register_files.hpp"
 
@@ -30,7 +31,7 @@ Result<std::string> wait_for_keys(std::chrono::seconds timeout, Awaited awaited)
         const auto waited = std::chrono::steady_clock::now() - begun;
         if (what.empty() || waited > timeout) return what;
         if (waited > key_wait_warning_delay && !std::exchange(has_warned, true))
-            fmt::print(stderr, "anel key: waiting for {}\n", what);
+            print_error("anel key: waiting for {}\n", what);
     }
 }
 
@@ -38,7 +39,7 @@ Result<void> wait_until_propagated(const Folders& folders, const std::string& na
     const auto folder = folders.path.string();
     if (!RegisterFiles::has_node(folders.path)) {
         return failure(ErrorCode::unreachable,
-                       fmt::format("no node is running on {}. The change will be published when the node starts. To "
+                       std::format("no node is running on {}. The change will be published when the node starts. To "
                                    "apply it sooner, run the command on a machine with a running node",
                                    folder));
     }
@@ -48,7 +49,7 @@ Result<void> wait_until_propagated(const Folders& folders, const std::string& na
     }));
     if (left.empty()) return {};
     return failure(ErrorCode::unreachable,
-                   fmt::format("the node on {} has not reached the servers, and will publish the change once it "
+                   std::format("the node on {} has not reached the servers, and will publish the change once it "
                                "connects. If only this machine is disconnected, run the command on another machine",
                                folder));
 }
@@ -67,14 +68,13 @@ Result<SharedKeys> wait_for_all_nodes(const Folders& folders) {
             if (holder.version < version) behind.insert(holder.node);
         }
         if (behind.empty()) return "";
-        return fmt::format("node {}; a node that is down or disconnected stops serving clients after {} s",
-                           fmt::join(behind, ", "), key_lease.count());
+        return std::format("node {}; a node that is down or disconnected stops serving clients after {} s",
+                           join(behind, ", "), key_lease.count());
     };
     if (ANEL_TRY(wait_for_keys(key_lease + servers_timeout, refresh)).empty()) return keys;
-    return failure(
-        ErrorCode::unreachable,
-        fmt::format("the servers have the change, but node {} has not confirmed it", fmt::join(behind, ", ")),
-        "see anel status");
+    return failure(ErrorCode::unreachable,
+                   std::format("the servers have the change, but node {} has not confirmed it", join(behind, ", ")),
+                   "see anel status");
 }
 
 }  // namespace
@@ -89,7 +89,7 @@ Result<SharedKeys> change_ring_keys(const Folders& folders, const KeySet& change
     const auto name = add_key_change(folders, change);
     if (!name) {
         return failure(name.error().code,
-                       fmt::format("{} cannot store the change ({})", folders.path.string(), name.error().message()),
+                       std::format("{} cannot store the change ({})", folders.path.string(), name.error().message()),
                        "run the command on another machine");
     }
     return wait_until_propagated(folders, *name)

@@ -1,11 +1,11 @@
 #include "features/reading/commands/chosen_source.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
+#include <format>
 
 #include "anel/options.hpp"
 #include "client/src/feed_source.hpp"
 #include "common/files/users/privilege.hpp"
+#include "common/text/concat.hpp"
 #include "features/command_support/this_machine.hpp"
 #include "features/reading/excerpt_source.hpp"
 #include "features/reading/folder_source.hpp"
@@ -15,13 +15,13 @@ namespace anel::command {
 void add_where_option(Command& command, std::vector<std::string>& where) {
     command.add(
         "where", &where,
-        fmt::format("The data folder ({}), or node feed addresses, in the same form as --nodes", default_folder_help),
+        std::format("The data folder ({}), or node feed addresses, in the same form as --nodes", default_folder_help),
         "FOLDER|HOST:PORT");
 }
 
 Result<ChosenSource> open_source(const std::vector<std::string>& arguments, const std::string& key_file) {
     const auto retrying = [](auto source) { return std::make_unique<RetryingSource>(std::move(source)); };
-    const auto where = arguments.empty() ? default_data_folder() : fmt::format("{}", fmt::join(arguments, ","));
+    const auto where = arguments.empty() ? default_data_folder() : join(arguments, ",");
     const std::filesystem::path path{where};
     const auto folder = path.filename() == output_name ? (path.has_parent_path() ? path.parent_path() : ".") : path;
     if (std::error_code ignored; std::filesystem::is_directory(folder, ignored)) {
@@ -33,7 +33,7 @@ Result<ChosenSource> open_source(const std::vector<std::string>& arguments, cons
     const auto feeds = client::parse_nodes(where);
     if (!feeds) {
         return failure(ErrorCode::bad_configuration,
-                       fmt::format("{}: no such folder; specify a data folder, or the host:port of each feed", where));
+                       std::format("{}: no such folder; specify a data folder, or the host:port of each feed", where));
     }
     const auto key = key_file.empty() ? std::nullopt : std::optional<std::filesystem::path>{key_file};
     auto source = ANEL_TRY(client::FeedSource::open(*feeds, key));

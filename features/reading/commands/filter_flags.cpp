@@ -1,8 +1,7 @@
 #include "features/reading/commands/filter_flags.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <tuple>
 
 #include "common/reading/field_names.hpp"
@@ -43,12 +42,12 @@ Result<FilterOptions> choose_filter(const FilterFlags& flags) {
     }
     if ((filter.whole_words || filter.ignores_case) && filter.texts.empty() && filter.excluded_texts.empty()) {
         return failure(ErrorCode::bad_configuration,
-                       fmt::format("{} requires --grep or --exclude", filter.whole_words ? "-w" : "-i"));
+                       std::format("{} requires --grep or --exclude", filter.whole_words ? "-w" : "-i"));
     }
     for (const auto& condition : flags.conditions) {
         if (const auto added = add_condition(filter.conditions, condition); !added) {
             return failure(ErrorCode::bad_configuration,
-                           fmt::format("invalid --where '{}': {}", condition, added.error().cause));
+                           std::format("invalid --where '{}': {}", condition, added.error().cause));
         }
     }
     filter.unicode_words = filter.whole_words && has_utf8_locale();

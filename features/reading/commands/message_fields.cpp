@@ -1,9 +1,9 @@
 #include "features/reading/commands/message_fields.hpp"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <utility>
 
+#include "common/text/concat.hpp"
 #include "common/text/lines.hpp"
 #include "common/text/utc_time.hpp"
 
@@ -29,7 +29,7 @@ Result<std::vector<std::string>> parse_fields(std::string_view option, std::stri
     do {
         if (const auto good = check_field(fields.emplace_back(trimmed(take_until(',', rest)))); !good)
             return failure(ErrorCode::bad_configuration,
-                           fmt::format("invalid {} '{}': {}", option, list, good.error().cause));
+                           std::format("invalid {} '{}': {}", option, list, good.error().cause));
     } while (!rest.empty());
     return fields;
 }
@@ -72,7 +72,7 @@ void MessageFields::write_ring_value(Column& column, const RoundText& round, con
     written.clear();
     const auto client = message.client ? message.client->client_id : std::string_view{};
     switch (*column.of_ring) {
-        case RingField::sequence: written += fmt::format_int{message.sequence.value}.c_str(); break;
+        case RingField::sequence: append_parts(written, message.sequence.value); break;
         case RingField::time: write_string(written, time_of(round, message)); break;
         case RingField::day: {
             const auto time = time_of(round, message);

@@ -1,8 +1,9 @@
 // `anel reader`: shows and removes the named readers of a data folder.
-#include <fmt/format.h>
 
 #include <algorithm>
+#include <format>
 #include <memory>
+#include <print>
 
 #include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
@@ -32,7 +33,7 @@ Result<void> print_readers(OpenedLedger opened, const ReaderFlags& flags) {
     std::size_t width = 6;
     for (const auto& reader : readers) width = std::max(width, reader.name.size());
     constexpr std::string_view row = "{:<{}}  {:>12}  {:>12}  {}\n";
-    if (!flags.json) fmt::print(row, "READER", width, "SEQUENCE", "BEHIND", "KEY");
+    if (!flags.json) std::print(row, "READER", width, "SEQUENCE", "BEHIND", "KEY");
     for (const auto& reader : readers) {
         const auto& [name, committed_to, key, backup, round] = reader;
         const auto behind = reader.behind(rounds.last_sequence());
@@ -43,8 +44,8 @@ Result<void> print_readers(OpenedLedger opened, const ReaderFlags& flags) {
                         {"backup", nullptr}});
         if (!key.empty()) list.back()["key"] = key;
         if (reader.is_hold()) list.back()["backup"] = backup;
-        const auto owner = reader.is_hold() ? fmt::format("- (the backup in {})", backup) : key;
-        if (!flags.json) fmt::print(row, name, width, committed_to.value, behind, owner.empty() ? "-" : owner);
+        const auto owner = reader.is_hold() ? std::format("- (the backup in {})", backup) : key;
+        if (!flags.json) std::print(row, name, width, committed_to.value, behind, owner.empty() ? "-" : owner);
     }
     if (flags.json) print_json({{"readers", list}});
     return {};
@@ -66,7 +67,7 @@ Result<void> do_reader_action(ReaderFlags flags) {
         return clear_backup_failures(opened.folders);
     return failure(
         ErrorCode::bad_configuration,
-        fmt::format("{} has no reader '{}'; anel reader list shows the existing readers", flags.data, flags.name));
+        std::format("{} has no reader '{}'; anel reader list shows the existing readers", flags.data, flags.name));
 }
 
 }  // namespace

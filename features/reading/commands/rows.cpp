@@ -1,8 +1,9 @@
 #include "features/reading/commands/rows.hpp"
 
-#include <fmt/compile.h>
+#include <format>
 
 #include "common/cli/console.hpp"
+#include "common/text/concat.hpp"
 #include "common/text/escape.hpp"
 #include "common/text/json/json_payload.hpp"
 #include "common/text/utc_time.hpp"
@@ -10,13 +11,6 @@
 
 namespace anel::command {
 namespace {
-
-/// Appends a short formatted string.
-void append_short(std::string& rows, auto format, const auto&... values) {
-    std::array<char, 256> buffer;
-    const char* end = fmt::format_to(buffer.data(), format, values...);
-    rows.append(buffer.data(), static_cast<std::size_t>(end - buffer.data()));
-}
 
 /// Appends `message`, `message_text` or `message_base64`, depending on the payload, so that each field has the same
 /// type in every row.
@@ -35,12 +29,15 @@ std::string_view csv_head(OutputFormat format) {
 }
 
 std::string row_begin(RowFormat format, Sequence sequence, Round round, WallTime wall_us) {
-    if (format == RowFormat::csv) return fmt::format("{},{},{},", sequence.value, round.value, utc_text(wall_us));
-    return fmt::format(R"({{"sequence":{},"round":{},"time":"{}",)", sequence.value, round.value, utc_text(wall_us));
+    if (format == RowFormat::csv) return std::format("{},{},{},", sequence.value, round.value, utc_text(wall_us));
+    return std::format(R"({{"sequence":{},"round":{},"time":"{}",)", sequence.value, round.value, utc_text(wall_us));
 }
 
 std::string message_key(Sequence sequence, std::uint64_t round_hash) {
-    return fmt::format(FMT_COMPILE("{}:{:016x}"), sequence.value, round_hash);
+    std::string key;
+    append_parts(key, sequence.value, ":");
+    append_hex(key, round_hash);
+    return key;
 }
 
 bool RowWriter::is_verbatim(const RoundText& round) const {
@@ -79,8 +76,10 @@ void RowWriter::append_json(std::string& rows, const RoundText& round, const Par
     auto line = message.text;
     if (!message.client || message.has_old_head) {
         if (message.client) line.remove_prefix(line.find(R"("client)"));
-        append_short(rows, FMT_COMPILE(R"({{"sequence":{},"round":{},"time":"{}","node":{},)"), message.sequence.value,
-                     round.round.value, time_of(round), message.node.value);
+        append_parts(rows, R"({"sequence":)", message.sequence.value, R"(,"round":)", round.round.value,
+                     R"(,"time":")");
+        rows += time_of(round);
+        append_parts(rows, R"(","node":)", message.node.value, ",");
     }
     if (format_ == RowFormat::parsed_json) {
         // Copy the fields that precede the message. The search cannot match inside a client id, because quotation marks
@@ -103,11 +102,12 @@ void RowWriter::append_json(std::string& rows, const RoundText& round, const Par
 
 void RowWriter::append_csv(std::string& rows, const RoundText& round, const ParsedMessage& message,
                            std::string_view payload) {
-    append_short(rows, FMT_COMPILE("{},{},{},{},"), message.sequence.value, round.round.value, time_of(round),
-                 message.node.value);
+    append_parts(rows, message.sequence.value, ",", round.round.value, ",");
+    rows += time_of(round);
+    append_parts(rows, ",", message.node.value, ",");
     if (const auto& client = message.client) {
         append_csv_cells(rows, client->client_id);
-        append_short(rows, FMT_COMPILE(",{},{},"), client->client_sequence.value, client->timestamp);
+        append_parts(rows, ",", client->client_sequence.value, ",", client->timestamp, ",");
     }
     append_csv_cells(rows, payload);
     rows += '\n';

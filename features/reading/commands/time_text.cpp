@@ -4,6 +4,7 @@
 #include <array>
 #include <chrono>
 #include <ctime>
+#include <format>
 #include <tuple>
 
 #include "common/base/try.hpp"
@@ -94,7 +95,7 @@ std::optional<TypedTime> parse_date(const std::string& typed) {
 
 Result<TypedTime> choose_time(const char* option, const std::string& text, WallTime now) {
     if (const auto time = parse_time(text, now)) return *time;
-    return invalid_value(option, text, fmt::format("a time such as {}{}", time_forms, ambiguity_note(text)));
+    return invalid_value(option, text, std::format("a time such as {}{}", time_forms, ambiguity_note(text)));
 }
 
 }  // namespace
@@ -134,7 +135,7 @@ Result<Search> choose_period(const std::optional<std::string>& since, const std:
     const auto* hint =
         end == period.since ? ". A date, today and yesterday mean midnight: to include a day, name the next one" : "";
     return failure(ErrorCode::bad_configuration,
-                   fmt::format("the period is empty, because --until {} is not after --since {}{}", *until,
+                   std::format("the period is empty, because --until {} is not after --since {}{}", *until,
                                since.value_or(""), hint));
 }
 

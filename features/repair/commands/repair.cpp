@@ -1,8 +1,9 @@
 // `anel repair` fixes a data folder that was modified externally, or accepts the folder as it is.
-#include <fmt/format.h>
 
 #include <memory>
+#include <print>
 
+#include "common/base/print_error.hpp"
 #include "common/cli/console.hpp"
 #include "common/files/io/bad_blocks.hpp"
 #include "common/files/users/permissions.hpp"
@@ -55,13 +56,13 @@ nlohmann::json report_as_json(const RepairReport& report) {
 void print_healed(const HealReport& report, const RepairFlags& flags) {
     if (flags.json) return;
     const auto* would = flags.dry_run ? "would be " : "";
-    for (const auto& name : report.healed) fmt::print("{}healed from {}: {}\n", would, flags.from, name);
-    for (const auto& name : report.deleted) fmt::print("{}deleted, and a node will rebuild it: {}\n", would, name);
+    for (const auto& name : report.healed) std::print("{}healed from {}: {}\n", would, flags.from, name);
+    for (const auto& name : report.deleted) std::print("{}deleted, and a node will rebuild it: {}\n", would, name);
 }
 
 void print_unhealed(const HealReport& report, const RepairFlags& flags) {
     if (flags.json) return;
-    for (const auto& line : report.left) fmt::print("cannot heal {}\n", line);
+    for (const auto& line : report.left) std::print("cannot heal {}\n", line);
 }
 
 Result<HealReport> heal_and_print(const RepairFlags& flags, const RepairOptions& options, ProgressLine& progress) {
@@ -93,8 +94,8 @@ void take_over_from_root(const std::filesystem::path& folder) {
     static_cast<void>(settle_restored_backup(folder));
     leave_data_folder();
     if (const auto given = chown_root_files(folder); given > 0)
-        fmt::print(stderr, "anel repair: transferred {} from root to the owner of {}\n", plural(given, "file"),
-                   folder.string());
+        print_error("anel repair: transferred {} from root to the owner of {}\n", plural(given, "file"),
+                    folder.string());
 }
 
 bool serves_every_message(const RepairOptions& options) {
@@ -113,7 +114,7 @@ int run(const RepairFlags& flags) {
     keep_others_out_like(options.folder);
     if (flags.automatic) {
         const auto done = auto_repair(options.folder);
-        if (done && !done->empty()) fmt::print("{}\n", *done);
+        if (done && !done->empty()) std::print("{}\n", *done);
         return done ? exit_success : fail("repair", done.error());
     }
     if (flags.folder.empty() && flags.adopt && !flags.dry_run) {
@@ -180,7 +181,7 @@ int run(const RepairFlags& flags) {
     } else {
         auto lines = describe(*report, options);
         if (has_healed && is_whole && !report->adopted) lines.back() = "repaired";
-        for (const auto& line : lines) fmt::print("{}\n", line);
+        for (const auto& line : lines) std::print("{}\n", line);
         if (flags.adopt && report->has(FindingKind::ledger_copied)) print_restored_keys(options.folder);
     }
     if (!more) return fail_repair(more.error());  // after the report, which says what the salvage has given up

@@ -1,9 +1,10 @@
 // `anel reset`: removes a ledger with all its output, so that the next node starts afresh.
-#include <fmt/format.h>
 
 #include <algorithm>
+#include <format>
 #include <functional>
 #include <memory>
+#include <print>
 
 #include "common/cli/console.hpp"
 #include "common/files/data_folder/errors.hpp"
@@ -53,7 +54,7 @@ Result<int> reset(ResetFlags flags) {
     ANEL_TRY(take_exclusive_folder_lock(folders.data, folders));
     if (!old_format_of(folders) && open_inner_folders(folders).value_or(false) && ANEL_TRY(is_bound_to_log(folders)) &&
         !has_no_message(flags.folder)) {
-        return unusable(fmt::format("{} belongs to a ring on several machines, and its ledger is on the NATS servers",
+        return unusable(std::format("{} belongs to a ring on several machines, and its ledger is on the NATS servers",
                                     flags.folder),
                         "to replace only this replica, give its node another folder or volume. To start over, give all "
                         "nodes empty folders and change the name at the end of ANEL_LEDGER");
@@ -61,7 +62,7 @@ Result<int> reset(ResetFlags flags) {
     const auto names = ANEL_TRY(names_of_ring(folders));
     if (!names.empty() && !flags.yes) {
         return fail("reset",
-                    fmt::format("nothing was removed. This would delete all messages in {}, the ring's settings and "
+                    std::format("nothing was removed. This would delete all messages in {}, the ring's settings and "
                                 "its client keys. To confirm, add --yes",
                                 flags.folder),
                     exit_incomplete);
@@ -73,7 +74,7 @@ Result<int> reset(ResetFlags flags) {
         else ANEL_TRY(removed);
     }
     ANEL_TRY(kept);
-    fmt::print("Reset {}. The next node to start will create a new ledger.\n", flags.folder);
+    std::print("Reset {}. The next node to start will create a new ledger.\n", flags.folder);
     return exit_success;
 }
 

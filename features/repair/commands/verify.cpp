@@ -1,7 +1,8 @@
-#include <fmt/format.h>
 
 #include <algorithm>
+#include <format>
 #include <memory>
+#include <print>
 
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
@@ -41,7 +42,7 @@ void advise_on_backup(VerifyReport& report, const std::string& folder) {
     // An update needs a ledger that it can read.
     const auto renew = report.failure ? "DATA_FOLDER NEW_BACKUP" : "--update --verify DATA_FOLDER " + folder;
     *report.difference +=
-        fmt::format(": run anel backup {}; if the data folder is lost, run anel restore --accept-loss {} DATA_FOLDER",
+        std::format(": run anel backup {}; if the data folder is lost, run anel restore --accept-loss {} DATA_FOLDER",
                     renew, folder);
 }
 
@@ -58,7 +59,7 @@ void check_erasures(const Folders& folders, VerifyReport& report) {
     if (left && left->empty()) return;
     report.add({.kind = FindingKind::unerased,
                 .is_fault = !left || !report.is_backup,
-                .text = left ? fmt::format("the erasure of {} is not finished here", left->text()) : left.error().text,
+                .text = left ? std::format("the erasure of {} is not finished here", left->text()) : left.error().text,
                 .hint = !left              ? ""
                         : report.is_backup ? "run anel erase for the data folder again, with --also"
                                            : "run the anel erase command again"});
@@ -67,14 +68,14 @@ void check_erasures(const Folders& folders, VerifyReport& report) {
 
 int verify_checksums(const VerifyFlags& flags) {
     if (is_report(flags.folder))
-        return fail("verify", fmt::format("{} is a report; to check it, specify --public-key", flags.folder),
+        return fail("verify", std::format("{} is a report; to check it, specify --public-key", flags.folder),
                     exit_usage);
     const auto target = open_verify_target(flags);
     if (!target) return fail("verify", target.error());
     if (target->excerpt) {
         return fail(
             "verify",
-            fmt::format(
+            std::format(
                 "there is no ledger in {}, only exported files; to check them, specify --heads and --public-key",
                 flags.folder),
             exit_usage);
@@ -160,13 +161,13 @@ int print_verdict(const VerifyFlags& flags, const std::string& folder, VerifyRep
     } else if (!flags.quiet) {
         auto lines = describe(report);
         if (audit && !audit->verdict_label.empty())
-            lines.back() = fmt::format("{}: {}", audit->verdict_label, *report.difference);
+            lines.back() = std::format("{}: {}", audit->verdict_label, *report.difference);
         auto more = audit ? audit->lines : std::vector<std::string>{};
         const std::string keep = "keep this folder unchanged as evidence; work on a copy";
         if (is_evidence) more.push_back(keep);
         else if (report.is_backup && report.difference) more.push_back("if you suspect tampering, " + keep);
         lines.insert(lines.end() - 1, more.begin(), more.end());  // the verdict stays the last line
-        for (const auto& line : lines) fmt::print("{}\n", line);
+        for (const auto& line : lines) std::print("{}\n", line);
     }
     warn_if_moved("verify", folder);
     return report.difference ? fail("verify", *report.difference, exit_differs) : exit_success;

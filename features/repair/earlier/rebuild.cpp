@@ -1,9 +1,9 @@
 #include "features/repair/earlier/rebuild.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <algorithm>
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/data_folder/file_header.hpp"
@@ -116,7 +116,7 @@ Result<RebuildPlan> plan_rebuild(const Folders& folders, const RepairOptions& op
     auto text = ANEL_TRY(scan_text(folders, scan));
     RepairReport report{text.report};
     if (report.output_bytes == 0 && !old)
-        return unusable(fmt::format("there is no ledger in {}: nothing to repair", folders.path.string()));
+        return unusable(std::format("there is no ledger in {}: nothing to repair", folders.path.string()));
     if (!text.format) ANEL_TRY(check_no_rotated_files(folders));
     // Damaged messages at the end may have been acked, so their sequences are not used again.
     const auto reserved = text.format ? text.damaged_messages : 0;
@@ -126,7 +126,7 @@ Result<RebuildPlan> plan_rebuild(const Folders& folders, const RepairOptions& op
     for (const auto& reader : readers) {
         if (reader.committed_to <= report.last_sequence) continue;
         report.add({.kind = FindingKind::damaged,
-                    .text = fmt::format("the reader {} is at sequence {}, after the end of the text", reader.name,
+                    .text = std::format("the reader {} is at sequence {}, after the end of the text", reader.name,
                                         reader.committed_to.value)});
     }
     auto format = text.format ? text.format : options.format;
@@ -151,7 +151,7 @@ Result<void> rebuild(Folders& folders, const RebuildPlan& plan, const RepairOpti
     const auto& rebuilt = *plan.report.rebuilt;
     if (rebuilt.needs_consent && !options.accept_loss) {
         return ledger_damaged(plan.report.findings.front().text,
-                              fmt::format("list all problems with --dry-run. To keep the rest, run anel repair --adopt "
+                              std::format("list all problems with --dry-run. To keep the rest, run anel repair --adopt "
                                           "--accept-loss {}",
                                           folders.path.string()));
     }

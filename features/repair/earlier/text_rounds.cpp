@@ -1,9 +1,8 @@
 #include "features/repair/earlier/text_rounds.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cerrno>
+#include <format>
 
 #include "common/files/io/bytes.hpp"
 #include "common/hash/crc32c.hpp"
@@ -180,13 +179,13 @@ private:
         if (round.first <= last_.last() || round.round < last_.round || round.last() < round.first ||
             empty_rounds > empty_rounds_max + size_ - empty_rounds_) {
             return unusable(
-                fmt::format("{}: sequence {} of round {} cannot follow sequence {} of round {}", place(begin_),
+                std::format("{}: sequence {} of round {} cannot follow sequence {} of round {}", place(begin_),
                             round.first.value, round.round.value, last_.last().value, last_.round.value),
                 "copy the folder, and remove or correct the wrong lines");
         }
         empty_rounds_ += empty_rounds;
         if (round.first != last_.last().next()) {
-            add_fault(fmt::format("{}: the text before it lacks {}", place(begin_),
+            add_fault(std::format("{}: the text before it lacks {}", place(begin_),
                                   sequences_text(last_.last().next(), {round.first.value - 1})));
         }
         const auto next = last_.round.next();
@@ -225,7 +224,7 @@ private:
     }
 
     [[nodiscard]] std::string place(std::uint64_t offset) const {
-        return fmt::format("{}, byte {}", name_, offset - files_.back().base);
+        return std::format("{}, byte {}", name_, offset - files_.back().base);
     }
 
     const Folders& folders_;

@@ -1,6 +1,6 @@
 #include "features/repair/healing/heal.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/files/data_folder/folder_lock.hpp"
 #include "common/files/users/privilege.hpp"
@@ -27,9 +27,9 @@ std::string unhealable_text(const Healing& healing, const TextPlan& plan) {
     const auto what =
         part.entry && part.entry->count > 0
             ? sequences_text(part.entry->first, part.entry->last())
-            : fmt::format("bytes {} to {}", part.bytes.begin - plan.file.base, part.bytes.end - plan.file.base);
-    return part.crc ? fmt::format("{}: {} has no intact copy of {}", plan.name, healing.source.path().string(), what)
-                    : fmt::format("{}: the index has no checksum for {}", plan.name, what);
+            : std::format("bytes {} to {}", part.bytes.begin - plan.file.base, part.bytes.end - plan.file.base);
+    return part.crc ? std::format("{}: {} has no intact copy of {}", plan.name, healing.source.path().string(), what)
+                    : std::format("{}: the index has no checksum for {}", plan.name, what);
 }
 
 Result<void> delete_wrong_word_indexes(const Healing& healing, HealReport& report) {
@@ -51,7 +51,7 @@ Result<void> heal_files(const Healing& healing, HealReport& report) {
         if (ANEL_TRY(output.is_removed(file)) && ANEL_TRY(healing.is_gone(file))) continue;
         // One failure must not keep other files damaged.
         const auto healed = heal_file(healing, indexes, file, report);
-        if (!healed) report.left.push_back(fmt::format("{}: {}", output.name_of(file), healed.error().message()));
+        if (!healed) report.left.push_back(std::format("{}: {}", output.name_of(file), healed.error().message()));
         if (!healed && healed.error().code == ErrorCode::disk_full) report.lacks_space = true;
         healing.ledger.close_rotated_files();
     }
@@ -72,8 +72,8 @@ Result<HealSource> open_heal_source(const HealOptions& options) {
 
 Result<void> check_same_ring(LedgerId id, const HealSource& source, const HealOptions& options) {
     if (are_related(id, source.id())) return {};
-    return unusable(fmt::format("--from: {} belongs to another ring", options.source.string()),
-                    fmt::format("specify a backup or another replica of {}", options.folder.string()));
+    return unusable(std::format("--from: {} belongs to another ring", options.source.string()),
+                    std::format("specify a backup or another replica of {}", options.folder.string()));
 }
 
 Result<OpenedLedger> open_to_heal(const HealOptions& options, Folders& folders, const HealSource& source) {
@@ -93,7 +93,7 @@ Result<void> heal_file(const Healing& healing, IndexPlanner& indexes, const Outp
     const auto index = ANEL_TRY(indexes.plan(file, write));
     if (index.has_entries) report.healed.push_back(index_name(file.number));
     if (index.first_missing) {
-        report.left.push_back(fmt::format("{}: {} has no entry for round {} that matches this ledger",
+        report.left.push_back(std::format("{}: {} has no entry for round {} that matches this ledger",
                                           index_name(file.number), healing.source.path().string(),
                                           index.first_missing->value));
     }

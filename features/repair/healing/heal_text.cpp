@@ -1,5 +1,4 @@
 // Applies a TextPlan.
-#include <fmt/format.h>
 
 #include <algorithm>
 

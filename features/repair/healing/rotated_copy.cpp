@@ -1,8 +1,7 @@
 #include "features/repair/healing/rotated_copy.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "common/files/io/env.hpp"
 #include "features/retention/disk_space.hpp"
@@ -34,7 +33,7 @@ Result<bool> RotatedCopy::put_in_place(NewFile& copy) const {
     if (is_in_backup) return copy.replace(name).transform([] { return true; });
     // Unlike a rename, an exchange fails if the file is gone. The hidden name is one that the next compression cleans up
     // if we are killed.
-    const auto hidden = fmt::format(".archive.{:016x}.new", env().random());
+    const auto hidden = std::format(".archive.{:016x}.new", env().random());
     ANEL_TRY(copy.publish(hidden));
     auto exchanged = data.exchange(hidden, name);
     data.try_remove(hidden);

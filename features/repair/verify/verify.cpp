@@ -1,8 +1,7 @@
 #include "features/repair/verify/verify.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/io/bad_blocks.hpp"
@@ -90,7 +89,7 @@ private:
         report_.awaits_recovery = newest != nullptr && (newest->from_earlier_boot() || is_torn_.value_or(false));
         if (at_.round < mark_.round) {
             return ledger_damaged(
-                fmt::format("the journal ends with round {}, but a checkpoint has round {}: the files in {}/.anel are "
+                std::format("the journal ends with round {}, but a checkpoint has round {}: the files in {}/.anel are "
                             "copies from different points in time",
                             at_.round.value, mark_.round.value, view_.folders.path.string()),
                 hints::salvage(view_.folders.path));
@@ -99,7 +98,7 @@ private:
         // the wrong file, so fail before a repair can overwrite it.
         if (!has_own_text_ && foreign_rounds_ > 1) {
             return modified_externally(
-                fmt::format(
+                std::format(
                     "{}/output.txt does not match the journal at the expected offsets: something was inserted or "
                     "removed before byte {}, or the file and .anel are copies from different points in time",
                     view_.folders.path.string(), snapshot_.journal_begin().output_end),
@@ -115,7 +114,7 @@ private:
         const ByteRange after{at_.output_end, ANEL_TRY(output_.size())};
         if (after.end <= after.begin) return {};
         const auto text =
-            fmt::format("the output has {} after the last round", plural(after.end - after.begin, "byte"));
+            std::format("the output has {} after the last round", plural(after.end - after.begin, "byte"));
         if ((newest != nullptr && newest->from_earlier_boot()) || report_.is_restored()) {
             report_.add({.kind = FindingKind::trailing,
                          .is_fault = false,
@@ -165,7 +164,7 @@ private:
         ++report_.segments;
         if (!continues(header)) {
             return modified_externally(
-                fmt::format(".anel/journal/{} does not match the previous journal segment", header.number),
+                std::format(".anel/journal/{} does not match the previous journal segment", header.number),
                 hints::salvage(view_.folders.path));
         }
         const bool is_newest = segment.number() == snapshot_.newest_segment();
@@ -190,7 +189,7 @@ private:
         report_.messages += record.header.count;
         if (const auto fault =
                 sessions_.take(at_.round, {record.header.first}, record.header.count, record.changes, record.keys)) {
-            report_sessions(fmt::format("round {}: {}", at_.round.value, *fault));
+            report_sessions(std::format("round {}: {}", at_.round.value, *fault));
         }
         ANEL_TRY(check_round(*segment_, record, at_.slots >= first_pending_));
         if (at_.round <= indexed_) ANEL_TRY(check_entry(round.file, round.entry));
@@ -283,7 +282,7 @@ private:
         if (!checkpoint_ || checkpoint_->mark.round != at_.round || std::exchange(compared_, true)) return {};
         const auto& mark = checkpoint_->mark;
         if (mark.hash != at_.hash || mark.sequence != at_.sequence) {
-            return modified_externally(fmt::format("checkpoint {} does not agree with the journal", mark.round.value),
+            return modified_externally(std::format("checkpoint {} does not agree with the journal", mark.round.value),
                                        hints::salvage(view_.folders.path));
         }
         if (auto fault = sessions_.compare(checkpoint_->snapshot)) report_sessions(std::move(*fault));

@@ -1,8 +1,7 @@
 #include "features/repair/verify/verify_output.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/io/bad_blocks.hpp"
@@ -69,24 +68,24 @@ void explain_finding(VerifyFinding& finding, const OutputReader& output, const s
     const auto [begin, end] = finding.bytes;
     const auto sequences = finding.first.value == 0 ? "" : sequences_text(finding.first, finding.last);
     if (finding.kind == index_differs || finding.kind == index_lost) {
-        finding.text = fmt::format("{} is damaged or missing (rounds {} to {})", index_name(finding.file),
+        finding.text = std::format("{} is damaged or missing (rounds {} to {})", index_name(finding.file),
                                    finding.first_round.value, finding.last_round.value);
     } else if (finding.kind == word_index) {
-        finding.text = fmt::format("{} is not the word index of {}, so a search may be slow or miss messages",
+        finding.text = std::format("{} is not the word index of {}, so a search may be slow or miss messages",
                                    word_index_name(finding.file), archive_name(finding.file));
         finding.hint =
-            fmt::format("run rm -f {}, and a node will rebuild it", (folder / word_index_name(finding.file)).string());
+            std::format("run rm -f {}, and a node will rebuild it", (folder / word_index_name(finding.file)).string());
     } else if (finding.kind == differs) {
         finding.text = sequences.empty()
-                           ? fmt::format("byte {} of the output should be blank", begin)
-                           : fmt::format("{}: byte {} of the output differs from what round {} wrote there", sequences,
+                           ? std::format("byte {} of the output should be blank", begin)
+                           : std::format("{}: byte {} of the output differs from what round {} wrote there", sequences,
                                          begin, finding.first_round.value);
     } else {
         const auto& file = output.manifest().file(finding.file);
         const auto* what = finding.kind == changed ? "was changed in"
                            : finding.kind == lost  ? "lacks"
                                                    : "has no usable checksum for";
-        finding.text = fmt::format("{}{}{} {} bytes {} to {}", sequences,
+        finding.text = std::format("{}{}{} {} bytes {} to {}", sequences,
                                    sequences.empty() ? "" : " cannot be read: ", output.name_of(file), what,
                                    begin - file.base, end - file.base);
     }
@@ -95,7 +94,7 @@ void explain_finding(VerifyFinding& finding, const OutputReader& output, const s
 }  // namespace
 
 std::string heal_command(const std::filesystem::path& folder) {
-    return fmt::format("anel repair {} --from BACKUP", folder.string());
+    return std::format("anel repair {} --from BACKUP", folder.string());
 }
 
 Result<void> verify_manifest(const Folders& folders, const OutputReader& output, const TextEnd& from,
@@ -135,7 +134,7 @@ Result<void> verify_manifest(const Folders& folders, const OutputReader& output,
             report.add({.kind = FindingKind::file_extra,
                         .file = file.number,
                         .text = std::move(text),
-                        .hint = fmt::format("{}, which keeps a copy of the file, or run {}",
+                        .hint = std::format("{}, which keeps a copy of the file, or run {}",
                                             hints::repair(folders.path), heal_command(folders.path))});
         };
         // Check only for files that are too long. Short files are reported later, when their contents are checked.
@@ -146,7 +145,7 @@ Result<void> verify_manifest(const Folders& folders, const OutputReader& output,
             add_extra(archive_name(file.number) +
                       " contains more text than the ring wrote, or is damaged after its text");
         } else if (*size > bytes) {
-            add_extra(fmt::format("{} has {}, but the ring wrote {}", name, plural(*size, "byte"), bytes));
+            add_extra(std::format("{} has {}, but the ring wrote {}", name, plural(*size, "byte"), bytes));
         }
     }
     if (const auto missing = gone ? ANEL_TRY(output.first_missing()) : std::nullopt) {
@@ -202,7 +201,7 @@ void report_discarded_text(const Folders& folders, VerifyReport& report) {
     if (copies.empty() || report.has(FindingKind::discarded)) return;
     report.add({.kind = FindingKind::discarded,
                 .is_fault = false,
-                .text = fmt::format("text that recovery removed from the output is saved in {}",
+                .text = std::format("text that recovery removed from the output is saved in {}",
                                     (folders.path / discarded_folder).string())});
 }
 

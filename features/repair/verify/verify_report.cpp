@@ -1,7 +1,7 @@
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
+#include <format>
 
 #include "common/text/plural.hpp"
 #include "features/repair/verify/verify.hpp"
@@ -62,51 +62,51 @@ std::vector<std::string> describe(const VerifyReport& report) {
             if (lines.size() < faults_max || finding.kind == FindingKind::damaged) add_line(finding.line());
             else if (lines.size() == faults_max) add_line("... and more (use --json to list all)");
         }
-        add_line(fmt::format("DIFFERS: {}", *report.difference));
+        add_line(std::format("DIFFERS: {}", *report.difference));
         return lines;
     }
-    add_line(fmt::format("ledger: {} decided, {}, {} of output", plural(report.last_round.value, "round"),
+    add_line(std::format("ledger: {} decided, {}, {} of output", plural(report.last_round.value, "round"),
                          plural(report.last_sequence.value, "message"), plural(report.output_bytes, "byte")));
     if (report.rounds > 0) {
-        add_line(fmt::format("journal: rounds {} to {} ({}) in {}; checksums, hashes and order verified",
+        add_line(std::format("journal: rounds {} to {} ({}) in {}; checksums, hashes and order verified",
                              report.first_round.value, report.last_round.value, plural(report.messages, "message"),
                              plural(report.segments, "segment")));
     } else {
-        add_line(fmt::format("journal: no rounds in {}", plural(report.segments, "segment")));
+        add_line(std::format("journal: no rounds in {}", plural(report.segments, "segment")));
     }
     if (report.checkpoint) {
-        add_line(fmt::format("checkpoint: after round {}", report.checkpoint->value));
+        add_line(std::format("checkpoint: after round {}", report.checkpoint->value));
     }
     if (report.files > 1 || report.removed_files > 0) {
-        add_line(fmt::format("output files: {}, the newest is output.txt", report.files));
+        add_line(std::format("output files: {}, the newest is output.txt", report.files));
     }
     if (report.archives > 0) {
-        const auto slow = fmt::format(", {} without a seek table and slow to search", report.slow_archives);
-        add_line(fmt::format("archives: {} of these files{}", report.archives, report.slow_archives > 0 ? slow : ""));
+        const auto slow = std::format(", {} without a seek table and slow to search", report.slow_archives);
+        add_line(std::format("archives: {} of these files{}", report.archives, report.slow_archives > 0 ? slow : ""));
     }
     if (report.removed_files > 0) {
-        add_line(fmt::format("removed: the {} oldest, with output from byte 0 to {}", report.removed_files,
+        add_line(std::format("removed: the {} oldest, with output from byte 0 to {}", report.removed_files,
                              report.removed_bytes));
     }
-    add_line(fmt::format("compared byte for byte: output from byte {} to {}", report.exact_from, report.output_bytes));
+    add_line(std::format("compared byte for byte: output from byte {} to {}", report.exact_from, report.output_bytes));
     if (report.checked_from < report.exact_from) {
         add_line(
-            fmt::format("verified by checksum: output from byte {} to {}", report.checked_from, report.exact_from));
+            std::format("verified by checksum: output from byte {} to {}", report.checked_from, report.exact_from));
     }
     if (report.removed_bytes < report.checked_from) {
-        add_line(fmt::format("not covered: output from byte {} to {}", report.removed_bytes, report.checked_from));
+        add_line(std::format("not covered: output from byte {} to {}", report.removed_bytes, report.checked_from));
     }
     if (report.adopted_bytes > 0) {
         add_line(
-            fmt::format("adopted: {} from before this folder's journal began", plural(report.adopted_bytes, "byte")));
+            std::format("adopted: {} from before this folder's journal began", plural(report.adopted_bytes, "byte")));
     }
     if (report.filler_lines > 0) {
-        add_line(fmt::format("blank filler: {} ({}) left by power cuts", plural(report.filler_lines, "line"),
+        add_line(std::format("blank filler: {} ({}) left by power cuts", plural(report.filler_lines, "line"),
                              plural(report.filler_bytes, "byte")));
     }
     add_line("sessions: those in the journal are in order");
     if (report.last_round_pending) {
-        add_line(fmt::format("round {} is decided but not yet in output.txt; the next token holder will write it",
+        add_line(std::format("round {} is decided but not yet in output.txt; the next token holder will write it",
                              report.last_round.value));
     }
     for (const auto& finding : report.findings) {

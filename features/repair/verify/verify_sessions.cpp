@@ -1,6 +1,6 @@
 #include "features/repair/verify/verify_sessions.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/text/plural.hpp"
 
@@ -11,25 +11,25 @@ std::optional<std::string> fault_of(const SessionChange& change, const SessionEn
                                     Round round, Sequence last) {
     const auto& client = change.client_id;
     if (now.session_epoch > round || now.sequence > last || now.round > round) {
-        return fmt::format("the session of client {} refers to a later round or sequence", client);
+        return std::format("the session of client {} refers to a later round or sequence", client);
     }
     if (!change.runs.empty() && change.runs.back().end() != now.sequence.next()) {
-        return fmt::format("the sequence ranges recorded for client {} do not end at its last message", client);
+        return std::format("the sequence ranges recorded for client {} do not end at its last message", client);
     }
     if (!before) return std::nullopt;
     if (now.session_epoch < before->session_epoch ||
         (now.session_epoch == before->session_epoch && now.instance != before->instance)) {
-        return fmt::format(
+        return std::format(
             "the session of client {} is inconsistent: its epoch went backwards, or its instance changed within an "
             "epoch",
             client);
     }
     if (now.last < before->last || now.sequence < before->sequence) {
-        return fmt::format("the message count of client {} goes backwards, from {} to {}", client, before->last.value,
+        return std::format("the message count of client {} goes backwards, from {} to {}", client, before->last.value,
                            now.last.value);
     }
     if ((now.last > before->last) != (now.sequence > before->sequence)) {
-        return fmt::format("the message count and the last sequence of client {} do not advance together", client);
+        return std::format("the message count and the last sequence of client {} do not advance together", client);
     }
     return std::nullopt;
 }
@@ -56,7 +56,7 @@ std::optional<std::string> SessionVerifier::take(Round round, Sequence first, st
             all_known = all_known && (before || known != table_.end() || complete_);
             written += change.session->last.value - from;
             if (before && !change.runs.empty() && messages_in(change.runs) != change.session->last.value - from) {
-                return fmt::format("client {} wrote {}, but was assigned {}", change.client_id,
+                return std::format("client {} wrote {}, but was assigned {}", change.client_id,
                                    plural(change.session->last.value - from, "message"),
                                    plural(messages_in(change.runs), "sequence"));
             }
@@ -66,7 +66,7 @@ std::optional<std::string> SessionVerifier::take(Round round, Sequence first, st
         table_[change.client_id] = change.session;
     }
     if (all_known && written != count) {
-        return fmt::format("it has {}, but the client sessions account for {}", plural(count, "message"), written);
+        return std::format("it has {}, but the client sessions account for {}", plural(count, "message"), written);
     }
     return std::nullopt;
 }
@@ -79,13 +79,13 @@ std::optional<std::string> SessionVerifier::compare(const Snapshot& snapshot) {
     for (const auto& [client, session] : table_) {
         const auto found = theirs.find(client);
         if ((found != theirs.end()) != session.has_value() || (session && !(*found->second == *session))) {
-            return fmt::format("checkpoint {} and the journal disagree about client {}", snapshot.round.value, client);
+            return std::format("checkpoint {} and the journal disagree about client {}", snapshot.round.value, client);
         }
     }
     for (const auto& [client, session] : snapshot.sessions) {
         if (!table_.contains(client)) {
             if (complete_) {
-                return fmt::format("checkpoint {} lists client {}, but the journal does not", snapshot.round.value,
+                return std::format("checkpoint {} lists client {}, but the journal does not", snapshot.round.value,
                                    client);
             }
             table_.emplace(client, session);

@@ -1,8 +1,7 @@
 #include "features/replication/log/log_ledger.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <utility>
 #include <vector>
 
@@ -36,7 +35,7 @@ constexpr auto restart_hint = "restart this node so that it compares its folder 
 /// contains its pending plain text messages.
 Error decided_twice(Round round) {
     return {ErrorCode::unreachable,
-            fmt::format("the replicated log already has a different round {}, so this process was probably resumed "
+            std::format("the replicated log already has a different round {}, so this process was probably resumed "
                         "from a VM or container snapshot",
                         round.value),
             restart_hint};
@@ -133,14 +132,14 @@ Result<void> LogLedger::take_delivered(Lock& lock, const ReplicatedLog::Entry& e
 Result<void> LogLedger::take(const ReplicatedLog::Entry& entry) {
     if (entry.position != position_ + 1) {
         return failure(ErrorCode::ledger_damaged,
-                       fmt::format("entry {} of the replicated log is missing; the servers sent entry {} instead",
+                       std::format("entry {} of the replicated log is missing; the servers sent entry {} instead",
                                    position_ + 1, entry.position),
                        restart_hint);
     }
     const auto decoded = decode_log_entry(entry.bytes.bytes());
     if (!decoded) {
         return failure(ErrorCode::ledger_damaged,
-                       fmt::format("entry {} of the replicated log cannot be read", entry.position), corrupt_log_hint);
+                       std::format("entry {} of the replicated log cannot be read", entry.position), corrupt_log_hint);
     }
     position_ = entry.position;
     // Skip invalid entries, such as a part whose predecessor was rejected, or an entry from an out-of-date node.
@@ -162,7 +161,7 @@ Result<void> LogLedger::take_grant(const LogEntry& grant) {
     writer_ = grant.writer;
     if (grant.round == replica_.end().round && grant.hash == replica_.end().hash) return {};
     return unusable(
-        fmt::format(
+        std::format(
             "this node's folder ends at round {}, but the next entry of the replicated log must follow round {}",
             replica_.end().round.value, grant.round.value),
         restart_hint);
@@ -172,7 +171,7 @@ Result<void> LogLedger::take_part(const LogEntry& part) {
     const Round next = replica_.end().round.next();
     if (part.epoch != epoch_ || part.round != next || part.part != next_part_) {
         return failure(ErrorCode::ledger_damaged,
-                       fmt::format("round {} of the replicated log is missing; the servers sent round {} instead",
+                       std::format("round {} of the replicated log is missing; the servers sent round {} instead",
                                    next.value, part.round.value),
                        restart_hint);
     }
@@ -196,7 +195,7 @@ void LogLedger::fail(Error error) {
     // it to a fatal error before any call returns it. Otherwise, the core would assume that the round was not decided.
     if (error.code == ErrorCode::epoch_must_end) {
         error = {ErrorCode::modified_externally,
-                 fmt::format("{} was rolled back to an earlier state while this node was running ({})",
+                 std::format("{} was rolled back to an earlier state while this node was running ({})",
                              folder_.string(), error.cause),
                  restart_hint};
     }
@@ -335,7 +334,7 @@ Result<Grant> LogLedger::grant(Epoch highest_named) {
         ANEL_TRY(check());
         if (writer_ == writer) return Grant{.epoch = epoch_, .segment = {granted_}};
         if (epoch_ > highest_named) {
-            return failure(ErrorCode::newer_epoch, fmt::format("the ledger has epoch {}", epoch_.value));
+            return failure(ErrorCode::newer_epoch, std::format("the ledger has epoch {}", epoch_.value));
         }
         auto grant = entry(LogEntry::Kind::grant);
         grant.epoch = highest_named.next();

@@ -6,8 +6,8 @@
 // nodes append ten new entries. Node 0 resumes and appends a round at position 41. That round links to the old entry
 // 40, so the other nodes ignore it. Node 0 reads position 40 again, finds a different entry, and exits without sending
 // an ack.
-#include <fmt/format.h>
 
+#include <format>
 #include <utility>
 
 #include "common/base/try.hpp"
@@ -74,7 +74,7 @@ Result<void> LogLedger::check_contains(const Tip& known) {
     const auto same = replica_.check_contains(known);
     if (same || same.error().code != ErrorCode::modified_externally) return same;
     fail({ErrorCode::unreachable,
-          fmt::format("the replicated log has lost entries up to sequence {}, and this node's folder does not have "
+          std::format("the replicated log has lost entries up to sequence {}, and this node's folder does not have "
                       "them either",
                       known.sequence.value),
           "restart this node"});

@@ -1,6 +1,6 @@
 #include "features/replication/log/log_search.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/base/try.hpp"
 #include "common/files/io/env.hpp"
@@ -23,7 +23,7 @@ Result<void> check_placed(const ReplicatedLog::Entry& entry) {
     if (!entry.misplaced) return {};
     return failure(
         ErrorCode::folder_unusable,
-        fmt::format("the servers' replicas differ: one server stored an entry at position {} that it should have "
+        std::format("the servers' replicas differ: one server stored an entry at position {} that it should have "
                     "rejected, which can happen during an upgrade from nats-server 2.10. Keep all folders, stop all "
                     "nodes, finish the upgrade, run anel migrate on the folder with the most rounds, and set a new "
                     "name in ANEL_LEDGER (reference/machines.md, \"Upgrading the servers\")",
@@ -40,7 +40,7 @@ Result<ReplicatedLog::Range> LogSearch::range() {
 
 MaybeFound LogSearch::decode_at(std::uint64_t position, std::optional<ReplicatedLog::Entry> read) {
     const auto unreadable = [&](ErrorCode code) {
-        return failure(code, fmt::format("entry {} of the replicated log cannot be read", position), corrupt_log_hint);
+        return failure(code, std::format("entry {} of the replicated log cannot be read", position), corrupt_log_hint);
     };
     for (int tries = 0; !read || read->position != position; ++tries) {
         const auto there = ANEL_TRY(range());

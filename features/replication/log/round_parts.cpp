@@ -1,9 +1,9 @@
 #include "features/replication/log/round_parts.hpp"
 
-#include <fmt/format.h>
 #include <zstd.h>
 
 #include <algorithm>
+#include <format>
 
 #include "common/files/io/env.hpp"
 
@@ -46,7 +46,7 @@ std::size_t piece_bytes_for(std::size_t entry_bytes_max) {
 
 std::unexpected<Error> damaged_round(Round round, std::string_view why) {
     return failure(ErrorCode::ledger_damaged,
-                   fmt::format("round {} of the replicated log is corrupt: {}", round.value, why), corrupt_log_hint);
+                   std::format("round {} of the replicated log is corrupt: {}", round.value, why), corrupt_log_hint);
 }
 
 }  // namespace

@@ -1,8 +1,7 @@
 // The names and limits of the NATS JetStream engine.
 #pragma once
 
-#include <fmt/format.h>
-
+#include <format>
 #include <string>
 
 #include "common/os/address.hpp"
@@ -20,7 +19,7 @@ inline constexpr auto free_space_hint =
 [[nodiscard]] inline std::string stream_of(const EngineAddress& address) { return "ANEL_" + address.name; }
 [[nodiscard]] inline std::string keys_stream_of(const EngineAddress& address) { return "ANELKEYS_" + address.name; }
 [[nodiscard]] inline std::string log_subject_of(const EngineAddress& address, LedgerId id) {
-    return fmt::format("anel.{}.{:016x}", address.name, id.value);
+    return std::format("anel.{}.{:016x}", address.name, id.value);
 }
 [[nodiscard]] inline std::string register_subject_of(const EngineAddress& address) {
     return "anel.nodes." + address.name;
@@ -33,7 +32,7 @@ inline constexpr auto free_space_hint =
 /// The port defaults to 4222.
 [[nodiscard]] inline std::optional<Endpoint> endpoint_of(std::string_view server) {
     const auto endpoint = parse_endpoint(without_login(server));
-    return endpoint ? endpoint : parse_endpoint(fmt::format("{}:4222", without_login(server)));
+    return endpoint ? endpoint : parse_endpoint(std::format("{}:4222", without_login(server)));
 }
 
 /// Builds an error about the `ledger` setting or its servers.

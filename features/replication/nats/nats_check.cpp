@@ -1,10 +1,8 @@
 #include "features/replication/nats/nats_check.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
 #include <cstdio>
+#include <format>
 #include <future>
 #include <iterator>
 #include <ranges>
@@ -13,6 +11,7 @@
 #include "common/base/thread_name.hpp"
 #include "common/base/try.hpp"
 #include "common/os/address.hpp"
+#include "common/text/concat.hpp"
 #include "features/replication/nats/nats.hpp"
 
 namespace anel {
@@ -30,14 +29,14 @@ std::optional<Error> fault_of(const ServerFacts& server) {
     std::pair<int, int> number{};
     std::sscanf(server.version.c_str(), "%d.%d", &number.first, &number.second);
     if (number < server_version_min) {
-        return unsafe(fmt::format("the server {} runs nats-server {}", server.name, server.version),
-                      fmt::format("use {}.{} or newer (reference/machines.md, \"Upgrading the servers\"), {}",
+        return unsafe(std::format("the server {} runs nats-server {}", server.name, server.version),
+                      std::format("use {}.{} or newer (reference/machines.md, \"Upgrading the servers\"), {}",
                                   server_version_min.first, server_version_min.second, unless));
     }
     if (server.syncs_always) return {};
     return unsafe(
-        fmt::format("the server {} does not sync each write, so a power cut may lose acked messages", server.name),
-        fmt::format("set sync_interval: always in its jetstream block and restart the server, {}", unless));
+        std::format("the server {} does not sync each write, so a power cut may lose acked messages", server.name),
+        std::format("set sync_interval: always in its jetstream block and restart the server, {}", unless));
 }
 
 constexpr auto keys_hidden_text = "the replicas of the key stream cannot be checked, because ";
@@ -46,7 +45,7 @@ std::string space_shortage(const KnownServers& read, const EngineAddress& addres
     const auto with_space = static_cast<std::size_t>(std::ranges::count_if(
         read.by_name(), [](const auto& server) { return server.second.free_bytes >= nats_log_bytes; }));
     if (with_space == read.by_name().size() || with_space + read.silent().size() >= replicas_for(address)) return {};
-    return fmt::format("{} of {} servers have storage left for a new ledger; {}", with_space, read.by_name().size(),
+    return std::format("{} of {} servers have storage left for a new ledger; {}", with_space, read.by_name().size(),
                        free_space_hint);
 }
 
@@ -54,8 +53,8 @@ std::string space_shortage(const KnownServers& read, const EngineAddress& addres
 
 std::optional<Error> replica_shortage(const EngineAddress& address, const StreamFacts& stream) {
     if (stream.copies.wanted >= nats_servers_min || !stream.is_clustered) return {};
-    return unsafe(fmt::format("the stream {} has too few replicas ({})", stream_of(address), stream.copies.wanted),
-                  fmt::format("run nats stream edit {} --replicas {}", stream_of(address), replicas_for(address)));
+    return unsafe(std::format("the stream {} has too few replicas ({})", stream_of(address), stream.copies.wanted),
+                  std::format("run nats stream edit {} --replicas {}", stream_of(address), replicas_for(address)));
 }
 
 ServersVerdict assess_servers(KnownServers& servers, const EngineAddress& address,
@@ -88,15 +87,14 @@ ServersVerdict assess_servers(KnownServers& servers, const EngineAddress& addres
     if (stream) verdict.too_few = replica_shortage(address, *stream);
     if (verdict.is_standalone) {
         verdict.too_few = unsafe("a server without a cluster stores the ledger on only one disk",
-                                 fmt::format("use a cluster of at least {} servers, {}", nats_servers_min, unless));
+                                 std::format("use a cluster of at least {} servers, {}", nats_servers_min, unless));
     }
     if (!stream) verdict.no_space = space_shortage(servers, address);
     if (unknown.empty()) return verdict;
     const bool is_listed = !servers.silent().empty();
-    verdict.unknown = fmt::format(
+    verdict.unknown = std::format(
         "a monitoring page is needed to check whether these servers sync each write: {} ({}): {}, {}",
-        fmt::join(unknown, ", "),
-        is_listed ? fmt::format("{}", fmt::join(servers.silent(), "; ")) : "they are not listed in ANEL_LEDGER",
+        join(unknown, ", "), is_listed ? join(servers.silent(), "; ") : "they are not listed in ANEL_LEDGER",
         is_listed ? "enable monitoring on the client port plus 4000 (http: 8222)" : "list them and restart the node",
         unless);
     return verdict;
@@ -169,16 +167,16 @@ std::optional<LogReplicas> ServerSurvey::ask_about_keys() {
 
 std::optional<Error> assess_stream(const EngineAddress& address, const StreamFacts& stream) {
     if (stream.lossy_settings.empty()) return {};
-    return unsafe(fmt::format("the stream {} has {}, so it can lose rounds that a node needs to restart",
-                              stream_of(address), fmt::join(stream.lossy_settings, " and ")),
+    return unsafe(std::format("the stream {} has {}, so it can lose rounds that a node needs to restart",
+                              stream_of(address), join(stream.lossy_settings, " and ")),
                   "undo that with nats stream edit; the only limit should be a max_bytes of at least 4 GiB");
 }
 
 Result<void> check_hosts(const EngineAddress& address) {
     if (std::ranges::all_of(address.servers, [](const auto& server) { return endpoint_of(server).has_value(); }))
         return {};
-    const auto all = hide_passwords(fmt::format("{}", fmt::join(address.servers, ",")));
-    return wrong_ledger(fmt::format("{}: each server must be host:port", all));
+    const auto all = hide_passwords(join(address.servers, ","));
+    return wrong_ledger(std::format("{}: each server must be host:port", all));
 }
 
 Result<void> check_logins_are_needed(const EngineAddress& address) {
@@ -205,7 +203,7 @@ Result<void> check_connection(NatsConnection& connection, const EngineAddress& a
          "$JS.API.CONSUMER.CREATE." + stream, "$JS.FC." + stream + ".none.none", key_read_subject(address)},
         {register_subject_of(address), new_inbox(), new_inbox() + ".*"}));
     if (connection.payload_bytes_max() >= payload_bytes_min) return {};
-    return wrong_ledger(fmt::format("the servers' max_payload is {} bytes; it must be at least {}",
+    return wrong_ledger(std::format("the servers' max_payload is {} bytes; it must be at least {}",
                                     connection.payload_bytes_max(), payload_bytes_min));
 }
 

@@ -1,12 +1,11 @@
 #include "features/replication/nats/nats_connection.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
+#include <format>
 
 #include "common/base/thread_name.hpp"
 #include "common/base/try.hpp"
+#include "common/text/concat.hpp"
 #include "features/replication/nats/nats.hpp"
 
 namespace anel {
@@ -70,8 +69,8 @@ Result<NatsConnection::Socket> NatsConnection::open(const std::string& silent, c
     }
     was_refused_ = refused.has_value();
     if (refused) return std::unexpected{*refused};
-    const auto all = hide_passwords(fmt::format("{}", fmt::join(address_.servers, ",")));
-    const Error silence{ErrorCode::unreachable, fmt::format("no server answers at {}", all)};
+    const auto all = hide_passwords(join(address_.servers, ","));
+    const Error silence{ErrorCode::unreachable, std::format("no server answers at {}", all)};
     // Until the first connection succeeds, leave this to the caller, because the servers may still be starting.
     if (openings_ > 0 && !stop.stop_requested()) warnings_->report(silence);
     return std::unexpected{silence};
@@ -145,7 +144,7 @@ NatsConnection::Socket NatsConnection::try_alternative(NatsSocket& current) {
     }
     if (!current.ping(login_timeout_.get())) return other;  // the server has failed altogether
     warnings_->report({ErrorCode::unreachable,
-                       fmt::format("the server {} cannot reach the stream's leader, so this node has switched to {}",
+                       std::format("the server {} cannot reach the stream's leader, so this node has switched to {}",
                                    without_login(current.server()), without_login(server)),
                        "check the network between the servers, and the first server's disk"});
     return other;

@@ -1,11 +1,11 @@
 // The NATS checks of `anel doctor`. They match a node's startup checks, but change nothing.
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 
+#include <format>
 #include <limits>
 #include <thread>
 
 #include "common/base/try.hpp"
+#include "common/text/concat.hpp"
 #include "features/replication/nats/nats.hpp"
 #include "features/replication/nats/nats_check.hpp"
 
@@ -59,7 +59,7 @@ Result<void> try_new_stream(NatsConnection& connection, const EngineAddress& add
     const auto free_bytes = account ? free_space_of_account(*account, replicas) : std::nullopt;
     if (!free_bytes || *free_bytes >= nats_log_bytes) return {};
     return failure(ErrorCode::unreachable,
-                   fmt::format("the NATS account has only {} MiB of storage left on each server; {}",
+                   std::format("the NATS account has only {} MiB of storage left on each server; {}",
                                *free_bytes / 1024 / 1024, free_space_hint));
 }
 
@@ -85,7 +85,7 @@ Result<ServersFound> check_servers(const EngineAddress& address) {
     if (!verdict.unknown.empty()) warnings.push_back(verdict.unknown);
     if (const auto lossy = stream ? assess_stream(address, *stream) : std::nullopt)
         warnings.push_back(lossy->message());
-    ServersFound found{fmt::format("{}", fmt::join(warnings, ". ")), std::nullopt};
+    ServersFound found{join(warnings, ". "), std::nullopt};
     if (stream) found.ledger = ANEL_TRY(description_of(*stream, address)).start.id;
     return found;
 }

@@ -1,6 +1,6 @@
 // Connects to NATS, and finds or creates a ledger's stream.
-#include <fmt/format.h>
 
+#include <format>
 #include <functional>
 #include <thread>
 #include <utility>
@@ -49,7 +49,7 @@ auto with_retries(Warnings& warnings, Attempt attempt) {
 Result<void> check_no_live_node(NatsRegister& nodes, const EngineAddress& address) {
     if (!nodes.finds_live_node()) return {};
     return failure(ErrorCode::unreachable,
-                   fmt::format("the servers have no ledger {}, but nodes that used it are still running, so this node "
+                   std::format("the servers have no ledger {}, but nodes that used it are still running, so this node "
                                "will not create a new one",
                                address.name),
                    "see reference/machines.md, \"If the servers lose the log\"");
@@ -90,7 +90,7 @@ Result<StreamDescription> find_stream(NatsConnection& connection, const EngineAd
         if (!stream && !new_log) {
             denials = earlier_denials + 1;
             return failure(denials < denials_to_confirm ? ErrorCode::unreachable : ErrorCode::log_missing,
-                           fmt::format("the servers have no ledger {}", address.name));
+                           std::format("the servers have no ledger {}", address.name));
         }
         if (!address.unchecked) {
             const auto verdict = assess_servers(servers, address, stream);

@@ -1,7 +1,6 @@
 #include "features/replication/nats/nats_login.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <openssl/evp.h>
 
 #include <array>
@@ -9,6 +8,7 @@
 #include <boost/crc.hpp>
 #include <csignal>
 #include <cstring>
+#include <format>
 #include <optional>
 #include <sstream>
 #include <vector>
@@ -74,7 +74,7 @@ std::unexpected<Error> unusable_file(const std::string& text) { return failure(E
 
 Result<void> check_loaded(natsStatus status) {
     if (status == NATS_OK) return {};
-    return unusable_file(fmt::format("{}; the files must be in PEM format, and the key must not have a password",
+    return unusable_file(std::format("{}; the files must be in PEM format, and the key must not have a password",
                                      last_nats_error(status)));
 }
 
@@ -91,7 +91,7 @@ Result<void> set_credentials(natsOptions* options, const std::string& path, Nats
     }
     if (!nkey)
         return unusable_file(
-            fmt::format("{} contains no nkey seed; specify a .creds file, or a file with a user's seed (SU...)", path));
+            std::format("{} contains no nkey seed; specify a .creds file, or a file with a user's seed (SU...)", path));
     const auto give_jwt = [](char** jwt, char**, void* closure) {
         *jwt = ::strdup(static_cast<const NatsCredentials*>(closure)->jwt.c_str());  // libnats frees it
         return *jwt == nullptr ? NATS_NO_MEMORY : NATS_OK;
@@ -116,7 +116,7 @@ natsStatus set_server(natsOptions* options, std::string_view server) {
     // libnats treats an empty text as none.
     natsOptions_SetToken(options, is_token ? first.c_str() : "");
     natsOptions_SetUserInfo(options, is_token ? "" : first.c_str(), decoded(login).c_str());
-    return natsOptions_SetURL(options, fmt::format("{}{}", scheme, host).c_str());
+    return natsOptions_SetURL(options, std::format("{}{}", scheme, host).c_str());
 }
 
 Result<NatsOptions> nats_options_for(const EngineAddress& address) {
@@ -182,7 +182,7 @@ Result<NatsHandle> log_in(natsOptions* options, const std::string& server, std::
     if (is_late && reason.ends_with("got ''")) return NatsHandle{};
     const auto refused = [&](std::string_view hint) {
         return failure(ErrorCode::unreachable,
-                       fmt::format("cannot connect to {}: \"{}\"", without_login(server), reason), std::string{hint});
+                       std::format("cannot connect to {}: \"{}\"", without_login(server), reason), std::string{hint});
     };
     if (status == NATS_CONNECTION_AUTH_FAILED) return refused("check the password, token or creds= in ANEL_LEDGER");
     if (status == NATS_SECURE_CONNECTION_WANTED)
@@ -232,14 +232,14 @@ Result<bool> NatsLogin::refuses_strangers(const std::string& server, std::chrono
     const auto options = nats_options_for({.scheme = address_.scheme, .servers = {}, .name = {}, .ca = address_.ca});
     if (!options) return false;  // to() reports the unusable file
     const auto stranger =
-        log_in(options->get(), fmt::format("{}://{}", address_.scheme, without_login(server)), timeout);
+        log_in(options->get(), std::format("{}://{}", address_.scheme, without_login(server)), timeout);
     if (!stranger || !*stranger) return !stranger;
     // After a refusal, libnats tries the other servers of the cluster, so the open one may not be the one that we asked.
     std::array<char, 512> url{};
     natsConnection_GetConnectedUrl(stranger->get(), url.data(), url.size());
     return failure(
         ErrorCode::bad_configuration,
-        fmt::format("the server {} needs no login, so anyone who can reach it can read and change the ledger",
+        std::format("the server {} needs no login, so anyone who can reach it can read and change the ledger",
                     without_login(url.data())),
         "give the servers a login and put it in ANEL_LEDGER (guides/multiple-machines.md), or set "
         "ANEL_ALLOW_ANONYMOUS=on");

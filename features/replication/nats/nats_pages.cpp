@@ -1,6 +1,6 @@
 #include "features/replication/nats/nats_pages.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/base/try.hpp"
 #include "features/replication/nats/nats_connection.hpp"
@@ -9,7 +9,7 @@ namespace anel {
 namespace {
 
 std::unexpected<Error> unknown_facts(const Endpoint& at, std::string_view why) {
-    return failure(ErrorCode::unreachable, fmt::format("{}: {}", to_text(at), why));
+    return failure(ErrorCode::unreachable, std::format("{}: {}", to_text(at), why));
 }
 
 Endpoint monitoring_port_of(const Endpoint& server) {
@@ -46,7 +46,7 @@ ServerHealth NatsPages::health_of(const Endpoint& server) {
 
 Result<std::string> NatsPages::get(const Endpoint& at, const char* path) {
     auto answer = ANEL_TRY(fetch(at, path));
-    if (answer.status != 200) return unknown_facts(at, fmt::format("status {}", answer.status));
+    if (answer.status != 200) return unknown_facts(at, std::format("status {}", answer.status));
     return std::move(answer.body);
 }
 

@@ -1,8 +1,7 @@
 #include "features/replication/nats/nats_register.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <utility>
 
 #include "common/base/random_number.hpp"
@@ -165,7 +164,7 @@ Result<NodeId> NatsRegister::take_id(std::optional<NodeId> wanted) {
         NodeId node = wanted.value_or(NodeId{0});
         while (!wanted && node.value < limits::nodes_max && is_taken(node)) node = node.next();
         if (node.value == limits::nodes_max || has_live_owner(lock, node)) {
-            return failure(ErrorCode::id_taken, fmt::format("id = {}: already used by a running node", node.value),
+            return failure(ErrorCode::id_taken, std::format("id = {}: already used by a running node", node.value),
                            "choose another id, or leave it out to get the lowest free one");
         }
         self_ = node;
@@ -185,7 +184,7 @@ Result<void> NatsRegister::register_node(const Registration& own) {
     const std::lock_guard lock{mutex_};
     if (!self_) return {};  // this node has deregistered
     if (lost_)
-        return failure(ErrorCode::id_taken, fmt::format("id = {}: also used by another running node", self_->value));
+        return failure(ErrorCode::id_taken, std::format("id = {}: also used by another running node", self_->value));
     if (own_ != own) announce_now();
     own_ = own;
     return {};

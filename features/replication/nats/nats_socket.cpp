@@ -1,8 +1,7 @@
 #include "features/replication/nats/nats_socket.hpp"
 
-#include <fmt/format.h>
-
 #include <array>
+#include <format>
 #include <future>
 #include <map>
 #include <utility>
@@ -36,7 +35,7 @@ void end_handler(void* handler) {
 
 }  // namespace
 
-std::string new_inbox() { return fmt::format("_INBOX.{:016x}{:016x}", random_number(), random_number()); }
+std::string new_inbox() { return std::format("_INBOX.{:016x}{:016x}", random_number(), random_number()); }
 
 void NatsQueue::push(NatsMessage message) {
     constexpr std::size_t unread_bytes_max = 256 * 1024 * 1024;
@@ -94,7 +93,7 @@ public:
     [[nodiscard]] std::string add(const std::shared_ptr<NatsQueue>& response) {
         const std::lock_guard lock{mutex_};
         std::erase_if(awaited_, [](const auto& one) { return one.second.expired(); });
-        return awaited_.emplace(fmt::format("{}.{}", inbox_, ++count_), response).first->first;
+        return awaited_.emplace(std::format("{}.{}", inbox_, ++count_), response).first->first;
     }
 
     void deliver(NatsMessage message) {
@@ -133,12 +132,12 @@ std::string NatsSocket::server_id() const {
 std::string NatsSocket::refusal() const {
     const char* last_error = nullptr;
     const auto status = natsConnection_GetLastError(handle_.get(), &last_error);
-    if (status == NATS_ERR) return fmt::format("{} says \"{}\"", without_login(server_), last_error);
+    if (status == NATS_ERR) return std::format("{} says \"{}\"", without_login(server_), last_error);
     if (status != NATS_NOT_PERMITTED) return {};
     // Mask the random inbox name, so that the warning's text is stable.
     std::string said = last_error;
     if (const auto inbox = said.find("_INBOX."); inbox != said.npos) said.replace(inbox, said.npos, "_INBOX.>\"");
-    return fmt::format("{} reports: {}; reference/machines.md lists the permissions that a node needs",
+    return std::format("{} reports: {}; reference/machines.md lists the permissions that a node needs",
                        without_login(server_), said);
 }
 

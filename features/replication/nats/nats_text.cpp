@@ -1,16 +1,15 @@
 #include "features/replication/nats/nats_text.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <format>
 #include <sstream>
 
 #include "common/base/format_version.hpp"
 #include "common/protocol/limits.hpp"
 #include "common/text/base64.hpp"
+#include "common/text/concat.hpp"
 #include "common/text/lines.hpp"
 #include "features/replication/nats/nats.hpp"
 
@@ -41,15 +40,15 @@ std::string text_in(const nlohmann::json& object, const char* name) {
 std::vector<std::string> lossy_settings_in(const nlohmann::json& config) {
     std::vector<std::string> found;
     if (const auto ns = number_in(config, "max_age"))
-        found.push_back(fmt::format("max_age = {} s", ns / 1'000'000'000));
+        found.push_back(std::format("max_age = {} s", ns / 1'000'000'000));
     for (const auto* name : {"max_msgs", "max_msgs_per_subject"}) {
-        if (const auto count = number_in(config, name)) found.push_back(fmt::format("{} = {}", name, count));
+        if (const auto count = number_in(config, name)) found.push_back(std::format("{} = {}", name, count));
     }
     if (const auto bytes = number_in(config, "max_bytes"); bytes != 0 && bytes < nats_log_bytes)
-        found.push_back(fmt::format("max_bytes = {}", bytes));
+        found.push_back(std::format("max_bytes = {}", bytes));
     for (const auto& [name, usual] : {std::pair{"retention", "limits"}, std::pair{"storage", "file"}}) {
         if (const auto value = text_in(config, name); !value.empty() && value != usual)
-            found.push_back(fmt::format("{} = {}", name, value));
+            found.push_back(std::format("{} = {}", name, value));
     }
     return found;
 }
@@ -68,7 +67,7 @@ LogReplicas::Replica replica_in(const nlohmann::json& peer) {
 
 /// Empty if there is no such header.
 std::string_view header_in(std::string_view headers, std::string_view name) {
-    const auto start = fmt::format("\r\n{}: ", name);
+    const auto start = std::format("\r\n{}: ", name);
     const auto at = headers.find(start);
     if (at == headers.npos) return {};
     headers.remove_prefix(at + start.size());
@@ -80,7 +79,7 @@ std::uint64_t remaining_of(std::uint64_t limit, std::uint64_t taken) { return li
 }  // namespace
 
 std::string to_text(const StreamDescription& about) {
-    return fmt::format("anel ledger {:016x} {} after round {} {:016x} layout {}", about.start.id.value,
+    return std::format("anel ledger {:016x} {} after round {} {:016x} layout {}", about.start.id.value,
                        name_of(about.format), about.start.round.value, about.start.hash, stream_layout);
 }
 
@@ -98,11 +97,11 @@ std::optional<StreamDescription> parse_description(std::string_view text) {
 
 std::string to_text(const Announcement& announcement) {
     const auto word = [](const std::string& text) { return text.empty() ? "-" : text; };
-    return fmt::format("{} {} {:016x} {:016x} {} {} {} {:016x} {} {} {:x}", announcement.what, announcement.id.value,
+    return std::format("{} {} {:016x} {:016x} {} {} {} {:016x} {} {} {:x}", announcement.what, announcement.id.value,
                        announcement.number, announcement.node.incarnation.value, word(announcement.node.nodes),
                        word(announcement.node.clients), word(announcement.node.key), announcement.ledger.value,
-                       word(announcement.node.version),
-                       word(fmt::to_string(fmt::join(announcement.node.protocols, ","))), announcement.question);
+                       word(announcement.node.version), word(join(announcement.node.protocols, ",")),
+                       announcement.question);
 }
 
 std::optional<Announcement> parse_announcement(std::string_view text) {
@@ -147,7 +146,7 @@ Error refusal_in(const JetStreamAnswer& answer) {
     // NATS has no specific code for a full disk, so we match on the message. This affects only the hint.
     const auto mentions = [&](std::string_view word) { return answer.error.find(word) != std::string::npos; };
     const bool is_full = mentions("storage") || mentions("resource") || mentions("space");
-    return {ErrorCode::unreachable, fmt::format("the servers report \"{}\"", answer.error),
+    return {ErrorCode::unreachable, std::format("the servers report \"{}\"", answer.error),
             is_full ? free_space_hint : ""};
 }
 
@@ -221,7 +220,7 @@ std::optional<ReplicatedLog::Entry> entry_of(const JetStreamAnswer& got) {
 
 std::optional<std::uint64_t> free_space_of_account(const JetStreamAnswer& info, std::uint64_t replicas) {
     // An account has either a limit per replication factor, or a single limit that counts every replica.
-    const auto& tier = member(member(info.body, "tiers"), fmt::format("R{}", replicas).c_str());
+    const auto& tier = member(member(info.body, "tiers"), std::format("R{}", replicas).c_str());
     const auto& account = tier.is_null() ? info.body : tier;
     const auto limit = number_in(member(account, "limits"), "max_storage");
     if (limit == 0) return std::nullopt;

@@ -1,8 +1,7 @@
 #include "features/replication/nats/nats_value.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <utility>
 
 #include "features/replication/nats/nats.hpp"
@@ -31,13 +30,13 @@ NatsValue::NatsValue(std::shared_ptr<NatsConnection> connection, const EngineAdd
                      std::string_view suffix)
     : connection_{std::move(connection)},
       stream_{keys_stream_of(address)},
-      subjects_{fmt::format("anel.{}.keys.*", address.name)},
-      subject_{fmt::format("anel.{}.keys.{:016x}{}", address.name, ledger.value, suffix)} {}
+      subjects_{std::format("anel.{}.keys.*", address.name)},
+      subject_{std::format("anel.{}.keys.{:016x}{}", address.name, ledger.value, suffix)} {}
 
 std::unexpected<Error> NatsValue::failed(const std::optional<JetStreamAnswer>& answer) const {
     const auto why =
         answer && !answer->error.empty() ? refusal_in(*answer).message() : "the servers are not responding";
-    return failure(ErrorCode::unreachable, fmt::format("stream {}: {}", stream_, why));
+    return failure(ErrorCode::unreachable, std::format("stream {}: {}", stream_, why));
 }
 
 Result<SharedValue::Versioned> NatsValue::read() {

@@ -1,7 +1,6 @@
 #include "features/replication/nats/nats_watch.hpp"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <utility>
 
 #include "common/os/periodic_thread.hpp"
@@ -17,8 +16,8 @@ void poll_servers(NatsConnection& connection, const EngineAddress& address, Know
     static_cast<void>(warnings.all());  // logs resolved warnings as a side effect
     if (!stream) return;                // leave the warnings unchanged
     const Error missing{ErrorCode::log_missing,
-                        fmt::format("the servers report that there is no stream {}", stream_of(address)),
-                        fmt::format("if the problem persists, {}", keep_folder_hint)};
+                        std::format("the servers report that there is no stream {}", stream_of(address)),
+                        std::format("if the problem persists, {}", keep_folder_hint)};
     warnings.set("stream", *stream ? std::nullopt : std::optional{missing});
     warnings.set("limits", *stream ? assess_stream(address, **stream) : std::nullopt);
     if (!*stream) return;

@@ -1,6 +1,6 @@
 #include "features/replication/replica/find_start.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/base/try.hpp"
 #include "common/text/plural.hpp"
@@ -38,7 +38,7 @@ Result<Sequence> last_shared(LogSearch& search, ReplicatedLog::Range range, cons
 /// Suggest discarding a folder only if all of its messages are proven to be in the log.
 std::string hint_for_replica(const ReplicaEnd& replica, Sequence shared) {
     if (replica.at.sequence == Sequence{}) {
-        return fmt::format(
+        return std::format(
             "the folder contains no messages, so empty it with anel reset --yes {0}, and fill it from a backup or "
             "from another machine's folder with anel backup SOURCE {0}",
             replica.folder.string());
@@ -47,8 +47,8 @@ std::string hint_for_replica(const ReplicaEnd& replica, Sequence shared) {
         return "the folder has no messages of its own, so move it aside, and start the node on a backup of another "
                "machine's folder";
     }
-    const auto from = shared.value == 0 ? std::string{} : fmt::format(" --sequence {}..", shared.next().value);
-    return fmt::format(
+    const auto from = shared.value == 0 ? std::string{} : std::format(" --sequence {}..", shared.next().value);
+    return std::format(
         "keep this node's folder, which may have the last copy of acked messages. Run anel read {}{} to see the "
         "messages that the log may lack, then follow reference/machines.md, \"A folder that does not fit\"",
         replica.folder.string(), from);
@@ -58,11 +58,11 @@ std::string hint_for_replica(const ReplicaEnd& replica, Sequence shared) {
 Result<std::string> difference(LogSearch& search, ReplicatedLog::Range range, const LogStart& start, Round last) {
     const auto newest = ANEL_TRY(search.last_anchor(range, [](const LogEntry&) { return true; }));
     if (!newest && range.first == 1 && last <= start.round) {
-        return fmt::format("the replicated log begins after round {} of another folder", start.round.value);
+        return std::format("the replicated log begins after round {} of another folder", start.round.value);
     }
     const Round end = newest ? newest->entry.round : start.round;
     if (end < last && (newest || range.first == 1)) {
-        return fmt::format("the replicated log ends with round {}", end.value);
+        return std::format("the replicated log ends with round {}", end.value);
     }
     const auto reaches_back = [&](const LogEntry& entry) { return round_before(entry) <= last; };
     const bool reaches = ANEL_TRY(search.last_anchor(range, reaches_back)).has_value();
@@ -93,7 +93,7 @@ Result<StartInLog> find_start_in(LogSearch& search, ReplicatedLog::Range range, 
     }
     const auto why = ANEL_TRY(difference(search, range, start, replica.at.round));
     const auto shared = ANEL_TRY(last_shared(search, range, start, replica));
-    return unusable(fmt::format("this node's folder has {}, and {}", plural(replica.at.round.value, "round"), why),
+    return unusable(std::format("this node's folder has {}, and {}", plural(replica.at.round.value, "round"), why),
                     hint_for_replica(replica, shared));
 }
 
@@ -111,7 +111,7 @@ Result<StartInLog> find_start(ReplicatedLog& log, const LogStart& start, const R
 Error explain_other_log(ReplicatedLog& log, const LogStart& start, const ReplicaEnd& replica) {
     if (const auto stored_id = log.ledger(); stored_id && *stored_id != start.id) {
         return {ErrorCode::folder_unusable,
-                fmt::format("the servers have lost the log of ledger {:016x}, and another ledger, {:016x}, now uses "
+                std::format("the servers have lost the log of ledger {:016x}, and another ledger, {:016x}, now uses "
                             "the same name: {}",
                             start.id.value, stored_id->value, keep_folder_hint)};
     }

@@ -1,6 +1,6 @@
 #include "features/replication/replica/local_replica.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/base/try.hpp"
 #include "common/files/data_folder/errors.hpp"
@@ -20,7 +20,7 @@ Instant time_of_env() { return Instant{std::chrono::duration_cast<Duration>(env(
 }  // namespace
 
 std::unexpected<Error> round_was_lost(Round round) {
-    return failure(ErrorCode::sync_failed, fmt::format("the disk lost round {} before it was synced", round.value),
+    return failure(ErrorCode::sync_failed, std::format("the disk lost round {} before it was synced", round.value),
                    "check the disk, and restart the node to fetch the round from the replicated log again");
 }
 
@@ -76,7 +76,7 @@ Result<void> LocalReplica::start() {
     if (auto taken = lock_->take_id(NodeId{0}); !taken) {
         if (taken.error().code != ErrorCode::id_taken) return forward_error(taken);
         return unusable(
-            fmt::format("another running node writes to {}: each node of a replicated ledger needs a folder of its "
+            std::format("another running node writes to {}: each node of a replicated ledger needs a folder of its "
                         "own",
                         options_.folder.string()));
     }

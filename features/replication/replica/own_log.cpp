@@ -1,6 +1,6 @@
 #include "features/replication/replica/own_log.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/base/random_number.hpp"
 #include "common/base/try.hpp"
@@ -13,7 +13,7 @@ Result<std::optional<Mismatch>> mismatch_of(const Folders& folders, LedgerId own
     const auto folder = folders.path.string();
     if (on_servers == own) return std::nullopt;
     if (on_servers) {
-        return Mismatch{fmt::format(
+        return Mismatch{std::format(
             "{0} is a copy of another ledger ({1:016x}, {2} has {3:016x}): check the name in ANEL_LEDGER. If it is "
             "correct, give the node another folder, and keep this one because it may have the last copy of acked "
             "messages; read them with anel read {0} (reference/machines.md, \"A folder that does not fit\"). If the "
@@ -24,20 +24,20 @@ Result<std::optional<Mismatch>> mismatch_of(const Folders& folders, LedgerId own
     if (ANEL_TRY(has_marker(folders, Marker::founder))) return std::nullopt;
     if (!ANEL_TRY(has_marker(folders, Marker::replica))) {
         return Mismatch{
-            fmt::format("{0} belongs to a standalone ring, and the servers have no ledger {1}: unset ANEL_LEDGER, or "
+            std::format("{0} belongs to a standalone ring, and the servers have no ledger {1}: unset ANEL_LEDGER, or "
                         "move the ring to the servers with anel migrate {0} COPY..., and start the nodes on the "
                         "copies",
                         folder, name)};
     }
     if (ANEL_TRY(has_marker(folders, Marker::newcomer))) {
         return Mismatch{
-            fmt::format("the servers have no ledger {} yet, so a node here will wait: check the name, and create the "
+            std::format("the servers have no ledger {} yet, so a node here will wait: check the name, and create the "
                         "ledger by starting a node on the first copy that anel migrate made",
                         name),
             true};
     }
     return Mismatch{
-        fmt::format("the servers have no ledger {}, but {} belongs to a replicated ledger: check the name. If it is "
+        std::format("the servers have no ledger {}, but {} belongs to a replicated ledger: check the name. If it is "
                     "correct, {}",
                     name, folder, keep_folder_hint),
         false, ErrorCode::bad_configuration};

@@ -1,13 +1,12 @@
 #include "features/replication/shared/deletion_mark.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <poll.h>
 #include <sys/inotify.h>
 
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <format>
 #include <functional>
 #include <optional>
 #include <set>
@@ -17,6 +16,7 @@
 #include "common/base/thread_name.hpp"
 #include "common/base/try.hpp"
 #include "common/files/io/retry.hpp"
+#include "common/text/concat.hpp"
 #include "common/text/lines.hpp"
 #include "ring/ledger/output/removals.hpp"
 #include "ring/transport/mailbox.hpp"
@@ -45,7 +45,7 @@ Result<Marks> update_marks(SharedValue& value, const std::function<void(Marks&)>
             while (const auto node = parse_number(take_until(' ', text))) marks.complete.insert(*node);
             change(marks);
             const auto deleter = marks.first_deleter ? std::to_string(*marks.first_deleter) : "-";
-            if (ANEL_TRY(value.replace(seen.position, fmt::format("{} {}", deleter, fmt::join(marks.complete, " ")))))
+            if (ANEL_TRY(value.replace(seen.position, std::format("{} {}", deleter, join(marks.complete, " ")))))
                 return marks;
             return try_again("the marks of deletions change faster than they can be read");
         },
@@ -90,7 +90,7 @@ Result<void> check_may_fetch_all(SharedValue& marks, NodeRegister& nodes, Ledger
         std::this_thread::sleep_for(register_poll_interval);
     }
     return failure(ErrorCode::folder_unusable,
-                   fmt::format("old messages of ledger {:016x} were deleted, first by node {}, and a node on an empty "
+                   std::format("old messages of ledger {:016x} were deleted, first by node {}, and a node on an empty "
                                "folder would serve them again",
                                ledger.value, *deleter),
                    "run anel backup FOLDER COPY on another machine, and start this node on that copy "

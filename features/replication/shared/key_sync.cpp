@@ -1,10 +1,9 @@
 #include "features/replication/shared/key_sync.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <format>
 #include <functional>
 #include <utility>
 
@@ -13,6 +12,7 @@
 #include "common/base/try.hpp"
 #include "common/files/io/boot_id.hpp"
 #include "common/os/log.hpp"
+#include "common/text/concat.hpp"
 
 namespace anel {
 namespace {
@@ -31,7 +31,7 @@ Result<std::uint64_t> index_of(const Folders& folders) {
     const auto boot = ANEL_TRY(this_boot());
     const auto status = ANEL_TRY(folders.data.status());
     const auto identity = ANEL_TRY(folders.data.identity());
-    return std::hash<std::string>{}(fmt::format("{} {} {} {}", std::string_view{boot.data(), boot.size()},
+    return std::hash<std::string>{}(std::format("{} {} {} {}", std::string_view{boot.data(), boot.size()},
                                                 status.device, identity.inode, identity.created_ns));
 }
 
@@ -102,8 +102,8 @@ Result<void> KeySync::read_folder() {
             initial_keys_.entries.emplace(file.key, *entry);
             continue;
         }
-        return unusable(fmt::format("{} cannot be added to the ring's keys", file.path.string()),
-                        fmt::format("correct or remove it ({})",
+        return unusable(std::format("{} cannot be added to the ring's keys", file.path.string()),
+                        std::format("correct or remove it ({})",
                                     entry ? "anel key new would not accept its name or ids" : entry.error().message()));
     }
     return {};
@@ -261,9 +261,9 @@ void KeySync::store(const SharedKeys& keys, const std::map<std::string, KeySet>&
             log_warning(
                 "manual changes to the key files of {} in .anel/clients were reverted: use anel key to manage keys on "
                 "several machines",
-                fmt::join(changed, ", "));
+                join(changed, ", "));
         } else if (!changed.empty()) {
-            log_info("the keys of {} were updated from the ring", fmt::join(changed, ", "));
+            log_info("the keys of {} were updated from the ring", join(changed, ", "));
         }
         stored_ = keys;
         for (const auto& [name, change] : changes) ANEL_TRY(remove_key_change(folders_, name));
@@ -272,7 +272,7 @@ void KeySync::store(const SharedKeys& keys, const std::map<std::string, KeySet>&
     std::optional<Error> warning;
     if (!stored) {
         warning = Error{stored.error().code,
-                        fmt::format("{} cannot store key changes ({}), but this node is using the newest keys",
+                        std::format("{} cannot store key changes ({}), but this node is using the newest keys",
                                     folders_.path.string(), stored.error().message()),
                         "free some space there, or fix the reported error; until then run anel key on another machine"};
     }

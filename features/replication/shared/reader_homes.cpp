@@ -1,7 +1,6 @@
 #include "features/replication/shared/reader_homes.hpp"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <map>
 
 #include "common/base/thread_name.hpp"
@@ -35,7 +34,7 @@ HomesByName parse_homes(std::string_view text) {
 
 std::string homes_text(const HomesByName& homes) {
     std::string text;
-    for (const auto& [name, home] : homes) text += fmt::format("{} {} {}\n", name, home.folder, home.node.value);
+    for (const auto& [name, home] : homes) text += std::format("{} {} {}\n", name, home.folder, home.node.value);
     return text;
 }
 
@@ -62,7 +61,7 @@ ReadResult<std::unique_lock<std::mutex>> ReaderHomes::admit(const CommitCursor& 
     if (!other) return lock;
     return read_failure(
         ReadFault::unreachable,
-        fmt::format(
+        std::format(
             "node {} stores the cursor of the reader {}: put that node first in the list of feeds, or use a new reader "
             "name if the node's folder is lost",
             other->value, name));
@@ -74,7 +73,7 @@ Result<std::optional<NodeId>> ReaderHomes::update(const std::string& name, bool 
     // The inode number alone is not unique, because `.anel` gets the same number on every new volume. Combine it with
     // the creation time, or with the node id if the file system does not record creation times.
     const auto created = identity.created_ns != 0 ? identity.created_ns : self_.value;
-    const ReaderHome own{fmt::format("{:x}.{:x}", identity.inode, created), self_};
+    const ReaderHome own{std::format("{:x}.{:x}", identity.inode, created), self_};
     return retry_on_race(
         [&]() -> Result<std::optional<NodeId>> {
             const auto seen = ANEL_TRY(list_.read());

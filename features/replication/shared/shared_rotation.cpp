@@ -1,6 +1,6 @@
 #include "features/replication/shared/shared_rotation.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/files/io/file_lock.hpp"
 #include "common/files/io/retry.hpp"
@@ -11,7 +11,7 @@ namespace anel {
 namespace {
 
 std::string rotation_text(const OutputRotation& rotation) {
-    return fmt::format("{} {} {}", rotation.bytes, rotation.seconds, rotation.seconds_min);
+    return std::format("{} {} {}", rotation.bytes, rotation.seconds, rotation.seconds_min);
 }
 
 std::optional<OutputRotation> parse_rotation(std::string_view text) {

@@ -1,9 +1,11 @@
 // `anel prune`: applies retention manually.
-#include <fmt/format.h>
 
 #include <chrono>
+#include <format>
 #include <memory>
+#include <print>
 
+#include "common/base/print_error.hpp"
 #include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
 #include "common/files/data_folder/folder_lock.hpp"
@@ -88,7 +90,7 @@ std::string obstacle_text(const PruneReport& report, RetentionLimits limits) {
         case PruneReport::Obstacle::reader: return report.held_text();
         case PruneReport::Obstacle::oversized: return report.oversized_text(limits.bytes);
         case PruneReport::Obstacle::checkpoint:
-            return fmt::format(
+            return std::format(
                 "{} is still needed for crash recovery, so it is kept for now; run this command again after the next "
                 "rotation",
                 rotated_name(report.oldest));
@@ -127,7 +129,7 @@ int run_prune(const PruneFlags& flags) {
     const auto obstacle = obstacle_text(*report, *limits);
     const auto age = oldest_age_days(flags.folder, *report);
     for (const auto number : report->given_up) {
-        fmt::print(flags.json ? stderr : stdout, "{} {}, which was missing\n",
+        std::print(flags.json ? stderr : stdout, "{} {}, which was missing\n",
                    flags.dry_run ? "would give up" : "gave up", rotated_name(number));
     }
     auto removed = nlohmann::json::array();
@@ -136,7 +138,7 @@ int run_prune(const PruneFlags& flags) {
         removed.push_back(
             {{"file", name}, {"bytes", bytes}, {"first_sequence", first.value}, {"last_sequence", last.value}});
         if (flags.json) continue;
-        fmt::print("{} {}: {}, {}\n", flags.dry_run ? "would remove" : "removed", name, plural(bytes, "byte"),
+        std::print("{} {}: {}, {}\n", flags.dry_run ? "would remove" : "removed", name, plural(bytes, "byte"),
                    first <= last ? sequences_text(first, last) : "no messages");
     }
     if (flags.json) {
@@ -145,15 +147,15 @@ int run_prune(const PruneFlags& flags) {
                     {"oldest_age_days", age},
                     {"within_limits", obstacle.empty()}});
     } else {
-        fmt::print("{} bytes {} retained\n", report->retained_bytes, flags.dry_run ? "would be" : "are");
+        std::print("{} bytes {} retained\n", report->retained_bytes, flags.dry_run ? "would be" : "are");
     }
-    if (is_live_replica(flags.folder)) fmt::print(flags.json ? stderr : stdout, "{}\n", servers_copy_notice);
+    if (is_live_replica(flags.folder)) std::print(flags.json ? stderr : stdout, "{}\n", servers_copy_notice);
     if (obstacle.empty() && limits->days != 0 && age > 2 * limits->days) {
-        fmt::print(stderr,
-                   "anel prune: the oldest remaining message is {} days old, not {}. Only whole files are removed, and "
-                   "idle time between two files counts as at most one day. To start a new file each day, run anel "
-                   "settings --output-seconds 1d\n",
-                   age, limits->days);
+        print_error(
+            "anel prune: the oldest remaining message is {} days old, not {}. Only whole files are removed, and "
+            "idle time between two files counts as at most one day. To start a new file each day, run anel "
+            "settings --output-seconds 1d\n",
+            age, limits->days);
     }
     return obstacle.empty() ? exit_success : fail("prune", obstacle, exit_incomplete);
 }

@@ -1,9 +1,8 @@
 #include "features/retention/commands/rotation.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cstdlib>
+#include <format>
 #include <future>
 
 #include "anel/client.hpp"
@@ -43,11 +42,11 @@ Result<void> rotate_now(const RotateOptions& options, const char* command) {
     const auto ring = choose_ring(options.nodes, options.folder);
     if (!ring) return std::unexpected{ring.error()};
     auto wanted = ring->client_options();
-    wanted.client_id = fmt::format("{}{:016x}", rotate_prefix, random_number());
+    wanted.client_id = std::format("{}{:016x}", rotate_prefix, random_number());
     wanted.ephemeral = true;
     wanted.claim_at_start = true;
     auto proof = prove_write_access(options, *ring);
-    if (!proof) return refused(fmt::format("{}; {}", proof.error().cause, access_hint));
+    if (!proof) return refused(std::format("{}; {}", proof.error().cause, access_hint));
     if (*proof) wanted.key_file = (*proof)->key_file();
     else if (!options.key_file.empty()) wanted.key_file = options.key_file;
     const bool has_key = wanted.key_file.has_value();
@@ -70,8 +69,8 @@ Result<void> rotate_now(const RotateOptions& options, const char* command) {
     const auto why = to_text(error);
     if (error.code == client::Code::needs_key) return refused(why);
     if (error.code == client::Code::wrong_name || (error.code == client::Code::handshake && !has_key))
-        return refused(fmt::format("{}; {}", why, access_hint));
-    return refused(fmt::format("{}; output.txt may not have been rotated", why));
+        return refused(std::format("{}; {}", why, access_hint));
+    return refused(std::format("{}; output.txt may not have been rotated", why));
 }
 
 }  // namespace anel::command

@@ -1,7 +1,8 @@
 // `anel settings`: shows and changes how a ledger rotates, retains and compresses its output.
-#include <fmt/format.h>
 
+#include <format>
 #include <memory>
+#include <print>
 
 #include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
@@ -55,8 +56,8 @@ bool retains_less(const OutputSettings& wanted, const OutputSettings& old) {
 }
 
 std::string text_of(const DueText& due) {
-    const auto adopted = fmt::format(" and {} of adopted text", plural(due.unnumbered_bytes, "byte"));
-    return fmt::format("up to {}{}", plural(due.messages, "message"), due.unnumbered_bytes > 0 ? adopted : "");
+    const auto adopted = std::format(" and {} of adopted text", plural(due.unnumbered_bytes, "byte"));
+    return std::format("up to {}{}", plural(due.messages, "message"), due.unnumbered_bytes > 0 ? adopted : "");
 }
 
 Result<SettingsChange> change_settings(const SettingsFlags& flags) {
@@ -90,37 +91,37 @@ Result<SettingsChange> change_settings(const SettingsFlags& flags) {
 /// Says what the new limits remove, and when. Only running nodes remove files, and only rotated ones.
 void print_removal(const SettingsChange& change, const std::string& folder) {
     if (const auto rotated = change.due.rotated(); rotated.any()) {
-        if (change.is_running) fmt::print("retention will now remove {}\n", text_of(rotated));
+        if (change.is_running) std::print("retention will now remove {}\n", text_of(rotated));
         else
-            fmt::print("retention will remove {} when a node starts; to free the space now, run anel prune {}\n",
+            std::print("retention will remove {} when a node starts; to free the space now, run anel prune {}\n",
                        text_of(rotated), folder);
     }
     if (const auto unrotated = change.due.unrotated(); unrotated.any()) {
-        fmt::print(
+        std::print(
             "output.txt alone exceeds the limit, so retention will remove all of it ({}) after its next rotation; to "
             "free the space now, {}run anel rotate {}\n",
             text_of(unrotated), change.is_running ? "" : "start a node and ", folder);
     }
     if (change.has_readers)
-        fmt::print("a file is kept until all named readers have read it; see anel reader list {}\n", folder);
+        std::print("a file is kept until all named readers have read it; see anel reader list {}\n", folder);
     if (is_lower(change.after.retention.days, change.before.retention.days))
-        fmt::print(
+        std::print(
             "the age of a file counts from its rotation, so the age limit removes nothing from output.txt yet\n");
 }
 
 void print_change(const SettingsChange& change, const std::string& folder) {
     const bool is_changed = change.after != change.before;
-    if (is_changed) fmt::print("before: {}\n", summary_of(change.format, change.before));
-    fmt::print("output: {}\n", summary_of(change.format, change.after));
+    if (is_changed) std::print("before: {}\n", summary_of(change.format, change.before));
+    std::print("output: {}\n", summary_of(change.format, change.after));
     if (!is_changed) return;
     print_removal(change, folder);
     if (const auto limit = change.after.retention.bytes; limit != 0 && change.after.rotation.bytes > limit / 2) {
-        fmt::print(
+        std::print(
             "only whole files are removed, so the retained output may be far below the limit; lower --output-bytes\n");
     }
-    if (change.is_replica) fmt::print("retention and compression apply to this machine's folder only\n");
+    if (change.is_replica) std::print("retention and compression apply to this machine's folder only\n");
     if (!change.needs_restart()) return;
-    fmt::print("restart the nodes one by one, starting with this folder's node, so that they use the new rotation\n");
+    std::print("restart the nodes one by one, starting with this folder's node, so that they use the new rotation\n");
 }
 
 int run(const SettingsFlags& flags) {
@@ -138,11 +139,11 @@ int run(const SettingsFlags& flags) {
         print_change(*change, flags.folder);
     }
     if (change->is_replica && (change->after.retention.any() || change->due.any()))
-        fmt::print(flags.json ? stderr : stdout, "{}\n", servers_copy_notice);
+        std::print(flags.json ? stderr : stdout, "{}\n", servers_copy_notice);
     if (!change->needs_yes) return exit_success;
     return fail(
         "settings",
-        fmt::format(
+        std::format(
             "nothing was changed, because these limits would remove {}{}; to confirm, add --yes", text_of(change->due),
             change->due.unrotated().any() ? ", including all of output.txt after its next rotation (anel rotate)" : ""),
         exit_incomplete);

@@ -1,10 +1,9 @@
 // The folder that receives an excerpt or a report.
 #pragma once
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <filesystem>
+#include <format>
 
 #include "common/files/data_folder/folders.hpp"
 #include "common/files/io/durable_file.hpp"
@@ -18,13 +17,13 @@ inline Result<Folders> make_audit_target(const std::filesystem::path& target) {
     ANEL_TRY(add_target_folder(target));
     if (const auto created = Folder::create(target); !created)
         return failure(ErrorCode::bad_configuration,
-                       fmt::format("{}: {}", target.string(), reason_of(created.error())));
+                       std::format("{}: {}", target.string(), reason_of(created.error())));
     auto folders = ANEL_TRY(open_folder_to_read(target));
     // A killed export leaves hidden files, which the next one deletes.
     const auto is_no_content = [](const std::string& name) { return is_placeholder(name) || is_hidden_name(name); };
     if (std::ranges::all_of(ANEL_TRY(folders.data.names()), is_no_content)) return folders;
     return failure(ErrorCode::bad_configuration,
-                   fmt::format("{} is not empty; specify a new or empty folder", target.string()));
+                   std::format("{} is not empty; specify a new or empty folder", target.string()));
 }
 
 }  // namespace anel::command

@@ -1,8 +1,7 @@
 // Messages are signed shortly after they are acked, so a command that proves one may have to wait.
 #pragma once
 
-#include <fmt/format.h>
-
+#include <format>
 #include <string>
 
 #include "common/base/try.hpp"
@@ -27,7 +26,7 @@ inline Result<CoveredHeads> await_head(const std::string& heads, Sequence wanted
     }
     return failure(
         ErrorCode::malformed,
-        fmt::format(
+        std::format(
             "no signed head in {} covers sequence {}: there is no such message, or anel sign has not reached it yet",
             heads, wanted.value));
 }

@@ -1,7 +1,8 @@
 // `anel export --heads`: copies the files of a period, and the signed heads that an audit of them needs.
-#include <fmt/format.h>
 
 #include <algorithm>
+#include <format>
+#include <print>
 #include <span>
 #include <string>
 #include <vector>
@@ -51,12 +52,12 @@ ReadResult<CoveringFiles> choose_files(FolderReader& reader, const ExcerptReques
     CoveringFiles covering;
     if (bounds.first < first && request.period.since != 0) {
         covering.lacking.push_back(
-            fmt::format("the log starts at sequence {}, because older messages were removed; "
+            std::format("the log starts at sequence {}, because older messages were removed; "
                         "export them from a backup",
                         first.value));
     }
     if (last < bounds.last && (request.period.until != 0 || last < first)) {
-        covering.lacking.push_back(fmt::format("not exported until output.txt is rotated (anel rotate): {}",
+        covering.lacking.push_back(std::format("not exported until output.txt is rotated (anel rotate): {}",
                                                sequences_text(std::max(first, last.next()), bounds.last)));
     }
     if (last < first) {
@@ -91,7 +92,7 @@ Result<std::vector<signing::HeadFile>> choose_heads(const std::filesystem::path&
         chosen.push_back({folder / signing::newest_head_name, *newest});
     } else {
         return failure(ErrorCode::try_again,
-                       fmt::format("{} has no signed head for the end of {} (sequence {})", folder.string(),
+                       std::format("{} has no signed head for the end of {} (sequence {})", folder.string(),
                                    rotated_name(covering.files.back().number), covering.last.value),
                        "let anel sign catch up, and try again");
     }
@@ -154,15 +155,15 @@ int copy_and_audit(const ExcerptRequest& request) {
     }
     const auto report = make_excerpt(request, reader.output(), *covering);
     if (!report) return fail("export", report.error());
-    fmt::print("copied: {}\n", report->contents());
+    std::print("copied: {}\n", report->contents());
     auto difference = report->heads.difference();
     if (report->first != covering->files.front().base_sequence.next() || report->last != covering->last)
         difference = difference.value_or("messages are missing at its start or end");
     if (difference)
         return fail("export", "the exported messages do not match their signed heads: " + *difference, exit_incomplete);
     const auto& unrecorded = report->heads.unrecorded;
-    if (!unrecorded.empty()) fmt::print("erased, with no record in this excerpt: {}\n", unrecorded.text());
-    fmt::print("To audit: anel verify {} --heads {} {}--public-key KEY\n", request.target.string(),
+    if (!unrecorded.empty()) std::print("erased, with no record in this excerpt: {}\n", unrecorded.text());
+    std::print("To audit: anel verify {} --heads {} {}--public-key KEY\n", request.target.string(),
                (request.target / excerpt_heads_folder).string(), unrecorded.empty() ? "" : "--allow-erased ");
     for (const auto& line : covering->lacking) fail("export", line, exit_incomplete);
     return covering->lacking.empty() ? exit_success : exit_incomplete;

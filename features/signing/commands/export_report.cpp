@@ -1,10 +1,12 @@
 // `anel export --heads` with a filter or `--csv`: writes the selected messages as CSV, and proves each of them.
-#include <fmt/format.h>
 
+#include <format>
+#include <print>
 #include <span>
 #include <string>
 #include <vector>
 
+#include "common/base/print_error.hpp"
 #include "common/reading/tailer.hpp"
 #include "common/text/plural.hpp"
 #include "features/command_support/progress_line.hpp"
@@ -63,7 +65,7 @@ public:
         ANEL_TRY(proofs_->replace(report_proofs_name));
         ANEL_TRY(rows_->replace(report_rows_name));
         progress_.clear();
-        fmt::print("reported: {}, between sequences {} and {}\n", plural(matches.size(), "message"),
+        std::print("reported: {}, between sequences {} and {}\n", plural(matches.size(), "message"),
                    matches.front().value, matches.back().value);
         return {};
     }
@@ -71,7 +73,7 @@ public:
 private:
     static std::unexpected<ReadError> other_tree(Sequence sequence) {
         return read_failure(ReadFault::other_history,
-                            fmt::format("sequence {} is not signed in the same tree as the last match, because the "
+                            std::format("sequence {} is not signed in the same tree as the last match, because the "
                                         "signer started over; make a report for each period",
                                         sequence.value));
     }
@@ -96,8 +98,8 @@ private:
                                 "a report requires the jsonl format, because classic lines have no times or senders");
         }
         if (bounds.first < bounds.oldest) {
-            fmt::print(stderr, "anel export: the log starts at sequence {}; older messages were removed\n",
-                       bounds.oldest.value);
+            print_error("anel export: the log starts at sequence {}; older messages were removed\n",
+                        bounds.oldest.value);
         }
         first_ = tailer.cursor().sequence;
         last_ = bounds.last;
@@ -113,7 +115,7 @@ private:
             if (matches.size() <= report_messages_max && bytes <= report_bytes_max) return parsed;
             return ReadResult<void>{read_failure(
                 ReadFault::unreadable,
-                fmt::format("more than {} messages or {} MiB match; make a report for each period, or an excerpt",
+                std::format("more than {} messages or {} MiB match; make a report for each period, or an excerpt",
                             report_messages_max, report_bytes_max >> 20))};
         };
         ANEL_TRY(read_all(tailer, "searching", take));
@@ -142,7 +144,7 @@ private:
         ANEL_TRY(read_all(tailer, "proving", take));
         if (tree.size() != head.size || tree.finish() != head.root) {
             return read_failure(ReadFault::damaged,
-                                fmt::format("the proofs need {}, but they are not as they were signed",
+                                std::format("the proofs need {}, but they are not as they were signed",
                                             sequences_text(first, head.last())));
         }
         signing::Proof proof{.leaf = {}, .path = {}, .head = head};
@@ -159,7 +161,7 @@ private:
         std::string row;
         if (!append_proven_row(row, format_, proof))
             return read_failure(ReadFault::damaged,
-                                fmt::format("sequence {} cannot be decoded", proof.sequence().value));
+                                std::format("sequence {} cannot be decoded", proof.sequence().value));
         ANEL_TRY(rows_->append({as_bytes(row)}));
         ANEL_TRY(proofs_->append({as_bytes(proof.text())}));
         return {};
@@ -186,7 +188,7 @@ int export_report(const ExportFlags& flags) {
         const auto& error = made.error();
         return fail("export", error.text, error.fault == ReadFault::malformed ? exit_usage : read_exit_code(error));
     }
-    fmt::print("{}To check it: anel verify {} --public-key KEY\n", report_caveats, shell_word(flags.target));
+    std::print("{}To check it: anel verify {} --public-key KEY\n", report_caveats, shell_word(flags.target));
     return exit_success;
 }
 

@@ -1,5 +1,7 @@
 // `anel prove`: prints the proof that one message is in a signed tree, or that a head extends an older one.
-#include <fmt/format.h>
+
+#include <format>
+#include <print>
 
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
@@ -43,9 +45,9 @@ int prove_message(const ProveFlags& flags) {
     const auto proof = make_proof(*chosen->source, {std::move(heads->list), heads->covering, {sequence}});
     if (!proof) return fail("prove", proof.error().text, read_exit_code(proof.error()));
     if (hash_of_erased(proof->leaf))
-        return fail("prove", fmt::format("sequence {} was erased", sequence), exit_incomplete);
+        return fail("prove", std::format("sequence {} was erased", sequence), exit_incomplete);
     if (flags.json) print_json_line({{"sequence", sequence}, {"proof", proof->text()}});
-    else fmt::print("{}", proof->text());
+    else std::print("{}", proof->text());
     return exit_success;
 }
 
@@ -63,13 +65,13 @@ int prove_consistency(ProveFlags flags) {
     signing::ConsistencyProof proof{.old_size = old ? old->size : *parse_number(flags.from), .path = {}, .head = *head};
     const auto refuse = [&](const std::string& why) {
         return fail("prove",
-                    fmt::format("cannot prove that the signed head for {} follows --from {}: {}",
+                    std::format("cannot prove that the signed head for {} follows --from {}: {}",
                                 plural(head->size, "message"), flags.from, why),
                     exit_incomplete);
     };
     if (old && old->origin != head->origin)
         return refuse("the two signed heads were written by different signers, or the signer started over");
-    if (proof.old_size > head->size) return refuse(fmt::format("that has {}", proof.old_size));
+    if (proof.old_size > head->size) return refuse(std::format("that has {}", proof.old_size));
     if (proof.old_size > 0 && proof.old_size < head->size) {
         const auto chosen = open_source(flags.where, flags.key_file);
         if (!chosen) return fail("prove", chosen.error());
@@ -85,7 +87,7 @@ int prove_consistency(ProveFlags flags) {
             "the two signed heads describe different histories. This can happen if both the data folder and the "
             "--heads folder were restored from a backup");
     if (flags.json) print_json_line({{"old_size", proof.old_size}, {"size", head->size}, {"proof", proof.text()}});
-    else fmt::print("{}", proof.text());
+    else std::print("{}", proof.text());
     return exit_success;
 }
 

@@ -1,7 +1,10 @@
 // `anel sign`: tails a ring's output as a named reader, and writes signed heads. It also generates signing keys.
 #include <fcntl.h>
-#include <fmt/format.h>
 
+#include <format>
+#include <print>
+
+#include "common/base/print_error.hpp"
 #include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
 #include "common/files/io/durable_file.hpp"
@@ -25,7 +28,7 @@ Result<void> make_signing_key(const SignFlags& flags) {
     const auto public_file = secret_file + ".pub";
     const auto already_exists = [](const std::string& path) {
         return failure(ErrorCode::bad_configuration,
-                       fmt::format("{} already exists, and will not be overwritten", path), "name another file");
+                       std::format("{} already exists, and will not be overwritten", path), "name another file");
     };
     const auto folder = ANEL_TRY(Folder::open_parent_of(secret_file));
     const auto name = std::filesystem::path{secret_file}.filename().string();
@@ -37,7 +40,7 @@ Result<void> make_signing_key(const SignFlags& flags) {
     if (!ANEL_TRY(create(name, key.secret_text(), 0600))) return already_exists(flags.signing_key);
     if (!ANEL_TRY(create(name + ".pub", public_text, 0644))) return already_exists(public_file);
     if (flags.json) print_json_line({{"public_key", public_text}});
-    else fmt::print("{}\n", public_text);
+    else std::print("{}\n", public_text);
     return {};
 }
 
@@ -50,17 +53,17 @@ Result<signing::Signer> open_signer(const SignFlags& flags) {
     const auto key = signing::SigningKey::parse(key_text.value_or(""));
     if (!key) {
         return refuse(
-            fmt::format("--signing-key {}; specify the secret key file created by anel sign --new-key",
+            std::format("--signing-key {}; specify the secret key file created by anel sign --new-key",
                         key_text ? flags.signing_key + ": it is not a signing key" : key_text.error().message()));
     }
     ANEL_TRY(add_target_folder(flags.heads));
     if (const auto created = Folder::create(flags.heads); !created) {
-        return refuse(fmt::format("--heads {}: {}", flags.heads, reason_of(created.error())));
+        return refuse(std::format("--heads {}: {}", flags.heads, reason_of(created.error())));
     }
     auto signer = ANEL_TRY(signing::Signer::open(flags.heads, *key));
     const auto& newest = signer.newest();
     if (newest && flags.first && static_cast<std::uint64_t>(*flags.first) != newest->origin.first.value) {
-        return refuse(fmt::format(
+        return refuse(std::format(
             "--first {}: the signatures in {} start at sequence {}; specify an empty folder to start a new Merkle tree",
             *flags.first, flags.heads, newest->origin.first.value));
     }
@@ -74,7 +77,7 @@ public:
           chosen_{chosen},
           signer_{signer},
           named_{*chosen.source, flags.reader, Truth::reader,
-                 [](const std::string& text) { fmt::print(stderr, "anel sign: {}\n", text); }} {}
+                 [](const std::string& text) { print_error("anel sign: {}\n", text); }} {}
 
     int run() {
         catch_signals();
@@ -168,10 +171,10 @@ private:
     /// Anyone who can write to the data folder can remove our reader name, but that must not stop the signer.
     void release_reader_name() {
         is_named_ = false;
-        fmt::print(stderr,
-                   "anel sign: the reader {} was removed; signing continues, but retention will not wait for the "
-                   "signer until you restart it\n",
-                   flags_.reader);
+        print_error(
+            "anel sign: the reader {} was removed; signing continues, but retention will not wait for the "
+            "signer until you restart it\n",
+            flags_.reader);
     }
 
     /// Commits the cursor before exiting. A failure is not fatal, because it only makes retention keep old files until
@@ -180,14 +183,14 @@ private:
         if (!is_named_) return;
         const auto confirmed = named_.commit_cursor(signer_.signed_cursor(), 10 * slice);
         if (confirmed && *confirmed) return;
-        fmt::print(stderr, "anel sign: the reader {} could not commit its cursor: {}\n", flags_.reader,
-                   confirmed ? "the commit timed out" : confirmed.error().text);
+        print_error("anel sign: the reader {} could not commit its cursor: {}\n", flags_.reader,
+                    confirmed ? "the commit timed out" : confirmed.error().text);
     }
 
     /// Prints an error only when it first occurs. An empty string clears the error.
     void warn(const std::string& error) {
         const bool had_error = std::exchange(has_error_, !error.empty());
-        if (has_error_ && !had_error) fmt::print(stderr, "anel sign: {}; still trying\n", error);
+        if (has_error_ && !had_error) print_error("anel sign: {}; still trying\n", error);
     }
 
     void print_newest() const {
@@ -199,18 +202,18 @@ private:
         } else if (flags_.json) {
             print_json_line({{"origin", nullptr}, {"first_sequence", nullptr}, {"last_sequence", nullptr}});
         } else {
-            fmt::print("signed: {}\n", head ? sequences_text(head->origin.first, head->last()) : "no messages yet");
+            std::print("signed: {}\n", head ? sequences_text(head->origin.first, head->last()) : "no messages yet");
         }
     }
 
     /// Prints the error with a hint on how to continue, and returns the exit code.
     [[nodiscard]] int report(const ReadError& error) const {
         const auto start_over_hint =
-            signer_.newest() ? fmt::format("keep {}, and start a new tree in a different --heads folder", flags_.heads)
+            signer_.newest() ? std::format("keep {}, and start a new tree in a different --heads folder", flags_.heads)
                              : std::string{"start the tree at a later sequence"};
         std::string way;
         if (error.resume.value != 0)
-            way = fmt::format(". To continue past this point, {}: --first {}", start_over_hint, error.resume.value);
+            way = std::format(". To continue past this point, {}: --first {}", start_over_hint, error.resume.value);
         if (error.fault == ReadFault::other_ledger || error.fault == ReadFault::other_history) {
             way = ". Nothing in this history was signed. To continue, " + start_over_hint;
         }

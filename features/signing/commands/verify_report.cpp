@@ -1,8 +1,9 @@
 // Checks a report without the log: each proof must hold, and rows.csv must be what their messages give.
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <filesystem>
+#include <format>
+#include <print>
 #include <string>
 #include <vector>
 
@@ -91,17 +92,17 @@ Result<ProvenRows> check_report(std::string_view proofs, RowsFile rows, const si
         const auto fits = proof.and_then([&](const signing::Proof& opened) {
             return number > 1 ? check_order(proven.last, opened) : Result<void>{};
         });
-        if (!fits) return report_differs(fmt::format("proof {}: {}", number, fits.error().message()));
+        if (!fits) return report_differs(std::format("proof {}: {}", number, fits.error().message()));
         std::string row;
         if (!append_proven_row(row, format, *proof) || !rows.take(row)) {
-            return report_differs(fmt::format("row {} of rows.csv is not what was signed as sequence {}", number,
+            return report_differs(std::format("row {} of rows.csv is not what was signed as sequence {}", number,
                                               proof->sequence().value));
         }
         if (number == 1) proven.first = proof->sequence();
         proven.last = std::move(*proof);
         progress.show("checking", proofs.size() - rest.size(), proofs.size());
     } while (!rest.empty());
-    if (!rows.is_at_end()) return report_differs(fmt::format("row {} of rows.csv has no proof", proven.count + 1));
+    if (!rows.is_at_end()) return report_differs(std::format("row {} of rows.csv has no proof", proven.count + 1));
     return proven;
 }
 
@@ -137,7 +138,7 @@ int verify_report(const VerifyFlags& flags, const signing::PublicKey& key) {
                     {"last_sequence", proven->last.sequence().value},
                     {"proves_completeness", false}});
     } else if (!flags.quiet) {
-        fmt::print("{}proved: {} signed the messages of {} in rows.csv, between sequences {} and {} of tree {}\n",
+        std::print("{}proved: {} signed the messages of {} in rows.csv, between sequences {} and {} of tree {}\n",
                    report_caveats, key.name(), plural(proven->count, "row"), proven->first.value,
                    proven->last.sequence().value, origin);
     }

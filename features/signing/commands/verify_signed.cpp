@@ -1,8 +1,9 @@
 // `anel verify --public-key`: audits a folder or an excerpt against signed heads, or checks a proof.
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <filesystem>
+#include <format>
+#include <print>
 
 #include "common/cli/console.hpp"
 #include "common/files/users/privilege.hpp"
@@ -44,7 +45,7 @@ Result<signing::PublicKey> public_key_from(const std::string& given) {
     // Do not echo the argument, which may be the secret key.
     return failure(
         ErrorCode::bad_configuration,
-        fmt::format("--public-key: {}; specify NAME+ID+KEY, as printed by anel sign --new-key, or the .pub file",
+        std::format("--public-key: {}; specify NAME+ID+KEY, as printed by anel sign --new-key, or the .pub file",
                     text ? "the file has no public key" : "it is neither a key nor a readable file"));
 }
 
@@ -77,11 +78,11 @@ int verify_proof(const std::string& file, const signing::PublicKey& key, ProofOu
     const auto text = signing::read_whole(file, proof_bytes_max);
     if (!text) return fail("verify", "--proof " + text.error().message(), exit_usage);
     if (text->starts_with("old ")) {
-        return fail("verify", fmt::format("{} is a consistency proof; specify the older head with --from", file),
+        return fail("verify", std::format("{} is a consistency proof; specify the older head with --from", file),
                     exit_usage);
     }
     const auto proof = signing::open_proof(*text, key);
-    if (!proof) return refuse_proof(fmt::format("{}: {}", file, proof.error().message()), output);
+    if (!proof) return refuse_proof(std::format("{}: {}", file, proof.error().message()), output);
     const auto origin = proof->head.origin.text();
     if (output == ProofOutput::json) {
         print_json({{"clean", true},
@@ -90,7 +91,7 @@ int verify_proof(const std::string& file, const signing::PublicKey& key, ProofOu
                     {"sequence", proof->sequence().value},
                     {"leaf", proof->leaf}});
     } else if (output == ProofOutput::text) {
-        print_lines(fmt::format("proved: {} signed this message as sequence {} of tree {}\n{}", key.name(),
+        print_lines(std::format("proved: {} signed this message as sequence {} of tree {}\n{}", key.name(),
                                 proof->sequence().value, origin, proof->leaf));
     }
     return exit_success;
@@ -106,7 +107,7 @@ int verify_consistency(const std::string& file, const std::string& old_head, con
         return fail("verify", "--from " + old.error().message(), exit_usage);
     if (!old) return refuse_proof(old.error().message(), output);
     const auto proof = signing::open_consistency(*text, *old, key);
-    if (!proof) return refuse_proof(fmt::format("{}: {}", file, proof.error().message()), output);
+    if (!proof) return refuse_proof(std::format("{}: {}", file, proof.error().message()), output);
     if (output == ProofOutput::json) {
         print_json({{"clean", true},
                     {"difference", nullptr},
@@ -115,7 +116,7 @@ int verify_consistency(const std::string& file, const std::string& old_head, con
                     {"last_sequence", proof->head.last().value},
                     {"head", proof->head.note}});
     } else if (output == ProofOutput::text) {
-        fmt::print("proved: the head that ends with sequence {} continues the one that ends with {}, in the tree {}\n",
+        std::print("proved: the head that ends with sequence {} continues the one that ends with {}, in the tree {}\n",
                    proof->head.last().value, old->last().value, old->origin.text());
     }
     return exit_success;
@@ -151,12 +152,12 @@ int verify_excerpt(const VerifyFlags& flags, const Excerpt& excerpt, const signi
         json["heads"] = heads_as_json(report->heads);
         print_json(json);
     } else if (!flags.quiet) {
-        fmt::print("excerpt: {}\n", report->contents());
-        for (const auto& line : signing::describe(report->heads)) fmt::print("{}\n", line);
+        std::print("excerpt: {}\n", report->contents());
+        for (const auto& line : signing::describe(report->heads)) std::print("{}\n", line);
         const auto* label = report->heads.is_inconclusive() ? signing::inconclusive_label : "DIFFERS";
-        if (difference) fmt::print("{}: {}\n", label, *difference);
+        if (difference) std::print("{}: {}\n", label, *difference);
         else
-            fmt::print("clean: this excerpt proves {}, with none missing\n",
+            std::print("clean: this excerpt proves {}, with none missing\n",
                        sequences_text(report->first, report->last));
     }
     return difference ? fail("verify", *difference, exit_differs) : exit_success;

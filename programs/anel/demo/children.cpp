@@ -1,7 +1,6 @@
 #include "programs/anel/demo/children.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -9,6 +8,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <format>
 #include <fstream>
 #include <thread>
 
@@ -39,7 +39,7 @@ std::vector<std::string> merged_environment(const std::map<std::string, std::str
         const std::string text{*entry};
         if (!added.contains(text.substr(0, text.find('=')))) merged.push_back(text);
     }
-    for (const auto& [key, value] : added) merged.push_back(fmt::format("{}={}", key, value));
+    for (const auto& [key, value] : added) merged.push_back(std::format("{}={}", key, value));
     return merged;
 }
 
@@ -56,12 +56,12 @@ Result<void> Children::start(const Spec& spec) {
     const PermissionScope caller{User::caller};  // each node drops its own privileges
     if (::access(spec.arguments.front().c_str(), X_OK) != 0) {
         return failure(ErrorCode::io_failed,
-                       fmt::format("cannot start {}: {}", spec.arguments.front(), std::strerror(errno)));
+                       std::format("cannot start {}: {}", spec.arguments.front(), std::strerror(errno)));
     }
     const int log = ::open(spec.log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
     if (log < 0)
         return failure(ErrorCode::io_failed,
-                       fmt::format("{} cannot be written: {}", spec.log.string(), std::strerror(errno)));
+                       std::format("{} cannot be written: {}", spec.log.string(), std::strerror(errno)));
     const auto log_offset = static_cast<std::uintmax_t>(::lseek(log, 0, SEEK_END));
     auto arguments = spec.arguments;
     auto environment = merged_environment(spec.environment);
@@ -72,7 +72,7 @@ Result<void> Children::start(const Spec& spec) {
     if (pid == 0) exec_child(argument_pointers.data(), environment_pointers.data(), log, parent);
     ::close(log);
     if (pid < 0)
-        return failure(ErrorCode::io_failed, fmt::format("cannot start {}: {}", spec.name, std::strerror(errno)));
+        return failure(ErrorCode::io_failed, std::format("cannot start {}: {}", spec.name, std::strerror(errno)));
     std::erase_if(children_, [&](const Child& child) { return child.name == spec.name && !child.running; });
     children_.push_back({.name = spec.name, .log = spec.log, .pid = pid, .log_offset = log_offset});
     return {};
@@ -84,8 +84,8 @@ void Children::reap(const std::function<void(const Child&)>& each) {
         if (!child.running || ::waitpid(child.pid, &status, WNOHANG) != child.pid) continue;
         child.running = false;
         if (WIFEXITED(status)) child.exit_code = WEXITSTATUS(status);
-        child.ending = WIFEXITED(status) ? fmt::format("exit code {}", WEXITSTATUS(status))
-                                         : fmt::format("signal {}", WTERMSIG(status));
+        child.ending = WIFEXITED(status) ? std::format("exit code {}", WEXITSTATUS(status))
+                                         : std::format("signal {}", WTERMSIG(status));
         each(child);
     }
 }

@@ -1,12 +1,12 @@
 // `anel demo`: a demo client that behaves like the clients of the reference system.
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sys/file.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <format>
 #include <memory>
 
 #include "anel/client.hpp"
@@ -63,7 +63,7 @@ int run(const DemoOptions& options) {
     auto wanted = *ring;
     wanted.client_id = options.id;
     if (!options.key_file.empty()) wanted.key_file = options.key_file;
-    else if (options.id.empty()) wanted.client_id = fmt::format("client-{}", options.client);
+    else if (options.id.empty()) wanted.client_id = std::format("client-{}", options.client);
     wanted.first_node = options.first_node;
     wanted.stay = true;            // so that the output shows each client on a different node
     wanted.batch_messages = 1;     // otherwise a second message would wait for the first one's ack
@@ -77,12 +77,12 @@ int run(const DemoOptions& options) {
     if (!options.together.empty()) {
         const auto opened = File::open(options.together, O_RDWR | O_CREAT | O_NOFOLLOW, 0600);
         if (!opened)
-            return fail("demo", fmt::format("--together {}: {}", options.together, reason_of(opened.error())),
+            return fail("demo", std::format("--together {}: {}", options.together, reason_of(opened.error())),
                         exit_usage);
         shared = *opened;
         start = agree_on_start(shared, *start);
         if (!start)
-            return fail("demo", fmt::format("--together {}: {}", options.together, std::strerror(errno)), exit_usage);
+            return fail("demo", std::format("--together {}: {}", options.together, std::strerror(errno)), exit_usage);
     }
     const auto time_until = [&](std::uint64_t number) {
         return *start + static_cast<std::int64_t>(number) * interval - steady_now();
@@ -106,7 +106,7 @@ int run(const DemoOptions& options) {
         const auto time = static_cast<Timestamp>(random_number() % 1'000'000);
         std::future<client::Outcome> pushed;
         do {
-            pushed = client->push(fmt::format("client {} time: {} - message: {}", options.client, time, next), time);
+            pushed = client->push(std::format("client {} time: {} - message: {}", options.client, time, next), time);
             ++next;
         } while (next < end && is_due(next));
         const auto number = next - 1;
@@ -116,10 +116,10 @@ int run(const DemoOptions& options) {
             break;
         }
         if (const auto* refused = std::get_if<client::Refused>(&*outcome)) {
-            return fail("demo", fmt::format("message {}: {}", number, to_text(*refused)), 1);
+            return fail("demo", std::format("message {}: {}", number, to_text(*refused)), 1);
         }
         if (const auto* unknown = std::get_if<client::Unknown>(&*outcome)) {
-            return fail("demo", fmt::format("message {}: outcome unknown: {}", number, to_text(*unknown)), 3);
+            return fail("demo", std::format("message {}: outcome unknown: {}", number, to_text(*unknown)), 3);
         }
     }
     return exit_success;

@@ -1,11 +1,11 @@
 #include "programs/anel/demo/local_ring.hpp"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <span>
 #include <thread>
 
 #include "anel/options.hpp"
+#include "common/base/print_error.hpp"
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
 #include "common/os/address.hpp"
@@ -21,7 +21,7 @@ Result<void> check_ports(std::string_view flag, std::uint64_t first, std::uint64
     constexpr std::uint64_t port_end = 65536;
     if (first == 0 || first > port_end - nodes) {
         return failure(ErrorCode::bad_configuration,
-                       fmt::format("{} {}: {} consecutive ports between 1 and 65535 are needed", flag, first, nodes));
+                       std::format("{} {}: {} consecutive ports between 1 and 65535 are needed", flag, first, nodes));
     }
     if (flag == "--http-base-port") return {};  // a node can do without its page
     for (std::uint64_t node = 0; node < nodes; ++node) {
@@ -29,7 +29,7 @@ Result<void> check_ports(std::string_view flag, std::uint64_t first, std::uint64
         const auto problem = listening_problem("localhost", port);
         if (problem.empty()) continue;
         return failure(ErrorCode::bad_configuration,
-                       fmt::format("{} {}: node {} cannot use port {}: {}; ss -ltnp shows which program is using it",
+                       std::format("{} {}: node {} cannot use port {}: {}; ss -ltnp shows which program is using it",
                                    flag, first, node, port, problem));
     }
     return {};
@@ -40,7 +40,7 @@ Result<void> check_ports(std::string_view flag, std::uint64_t first, std::uint64
 Result<void> LocalRing::check(const Options& options) {
     if (options.nodes == 0 || options.nodes > limits::nodes_max) {
         return failure(ErrorCode::bad_configuration,
-                       fmt::format("invalid --nodes {}: must be between 1 and {}", options.nodes, limits::nodes_max));
+                       std::format("invalid --nodes {}: must be between 1 and {}", options.nodes, limits::nodes_max));
     }
     std::vector<std::pair<const char*, std::uint64_t>> ranges{{"--base-port", options.base_port}};
     if (options.http_base_port != 0) ranges.emplace_back("--http-base-port", options.http_base_port);
@@ -50,7 +50,7 @@ Result<void> LocalRing::check(const Options& options) {
         for (const auto& [other_flag, other] : std::span{ranges.begin(), range}) {
             if (first >= other + options.nodes || other >= first + options.nodes) continue;
             return failure(ErrorCode::bad_configuration,
-                           fmt::format("{} {}: its ports overlap those of {} {}; keep the two at least {} apart", flag,
+                           std::format("{} {}: its ports overlap those of {} {}; keep the two at least {} apart", flag,
                                        first, other_flag, other, options.nodes));
         }
         ANEL_TRY(check_ports(flag, first, options.nodes));
@@ -61,8 +61,8 @@ Result<void> LocalRing::check(const Options& options) {
 std::uint64_t port_if_free(std::uint64_t port, std::string_view otherwise, std::string_view flag) {
     const auto problem = port == 0 ? "" : listening_problem("localhost", static_cast<std::uint16_t>(port));
     if (problem.empty()) return port;
-    fmt::print(stderr, "anel up: warning: {}, because port {} cannot be used: {}; choose another with {}\n", otherwise,
-               port, problem, flag);
+    print_error("anel up: warning: {}, because port {} cannot be used: {}; choose another with {}\n", otherwise, port,
+                problem, flag);
     return 0;
 }
 
@@ -70,13 +70,13 @@ LocalRing::LocalRing(Options options, Children& children)
     : options_{std::move(options)}, children_{children}, page_ports_(options_.nodes) {
     for (std::uint64_t node = 0; node < options_.nodes && options_.http_base_port != 0; ++node) {
         page_ports_[node] = port_if_free(options_.http_base_port + node,
-                                         fmt::format("node {} has no status page", node), "--http-base-port");
+                                         std::format("node {} has no status page", node), "--http-base-port");
     }
 }
 
 std::string LocalRing::page() const {
     for (const auto port : page_ports_) {
-        if (port != 0) return fmt::format("http://127.0.0.1:{}/", port);
+        if (port != 0) return std::format("http://127.0.0.1:{}/", port);
     }
     return {};
 }
@@ -95,10 +95,10 @@ Result<void> LocalRing::start() {
             {"ANEL_FEED_PORT", std::to_string(options_.feed_base_port == 0 ? 0 : options_.feed_base_port + node)},
             {"ANEL_HOP_DELAY_MS", std::to_string(options_.hop_delay_ms)}};
         if (!options_.mode.empty()) environment["ANEL_MODE"] = options_.mode;
-        ANEL_TRY(children_.start({fmt::format("node {}", node),
+        ANEL_TRY(children_.start({std::format("node {}", node),
                                   {(program_folder() / "aneld").string()},
                                   environment,
-                                  options_.logs / fmt::format("node_{}.log", node)}));
+                                  options_.logs / std::format("node_{}.log", node)}));
     }
     return {};
 }
@@ -126,7 +126,7 @@ std::set<std::string> LocalRing::warnings() const {
 }
 
 std::string LocalRing::addresses() const {
-    return fmt::format("127.0.0.1:{}..{}", options_.base_port, options_.base_port + options_.nodes - 1);
+    return std::format("127.0.0.1:{}..{}", options_.base_port, options_.base_port + options_.nodes - 1);
 }
 
 }  // namespace anel::command

@@ -1,12 +1,12 @@
 // Shows the problems of `anel up` and its children in the terminal, each of them once.
 #pragma once
 
-#include <fmt/format.h>
-
+#include <format>
 #include <map>
 #include <set>
 #include <string>
 
+#include "common/base/print_error.hpp"
 #include "common/cli/console.hpp"
 #include "programs/anel/demo/children.hpp"
 
@@ -19,7 +19,7 @@ public:
     void show(std::string text) {
         if (const auto hint = text.find("anel repair"); has_advised_ && hint != text.npos)
             text = text.substr(0, text.rfind(": ", hint));
-        if (shown_.insert(text.substr(0, text.find(';'))).second) fmt::print(stderr, "anel up: {}\n", printable(text));
+        if (shown_.insert(text.substr(0, text.find(';'))).second) print_error("anel up: {}\n", printable(text));
     }
     /// Prints why the data folder cannot be repaired automatically.
     void show(const Error& error) {
@@ -30,8 +30,8 @@ public:
     /// Shows a line of a child's log if it is from the PULL port, or is a node's warning about a client or about text
     /// that it has set aside.
     void show_logged(const Children::Child& child, const std::string& line) {
-        if (child.name == "pull") return fmt::print(stderr, "anel up: PULL port: {}\n", line);
-        const auto mark = fmt::format(" W {}: ", child.name);
+        if (child.name == "pull") return print_error("anel up: PULL port: {}\n", line);
+        const auto mark = std::format(" W {}: ", child.name);
         const auto at = line.find(mark);
         auto text = at == line.npos ? "" : line.substr(at + mark.size());
         const bool is_refusal = text.starts_with("refused ") && text.find("cluster port") == text.npos;
@@ -47,8 +47,8 @@ public:
     /// Shows why a child has exited. Its log must have been passed to show_logged().
     void show_end(const Children::Child& child) {
         if (fatal_.contains(child.pid)) return show("a node has stopped: " + fatal_[child.pid]);
-        fmt::print(stderr, "anel up: {} ended with {}; continuing without it (log: {})\n", child.name, child.ending,
-                   child.log.string());
+        print_error("anel up: {} ended with {}; continuing without it (log: {})\n", child.name, child.ending,
+                    child.log.string());
     }
 
     /// Whether this is a node that has stopped because of output.txt.

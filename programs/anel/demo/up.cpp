@@ -1,6 +1,4 @@
 // `anel up`: runs a whole ring on this machine, without Docker.
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -8,11 +6,13 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <format>
 #include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
 
+#include "common/base/print_error.hpp"
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
@@ -21,6 +21,7 @@
 #include "common/files/users/privilege.hpp"
 #include "common/os/optional_program.hpp"
 #include "common/reading/tailer.hpp"
+#include "common/text/concat.hpp"
 #include "common/text/plural.hpp"
 #include "features/keys/key_files.hpp"
 #include "features/reading/folder_source.hpp"
@@ -89,7 +90,7 @@ Result<void> choose_format(UpOptions& options) {
     if (!stored || wanted == name_of(*stored)) return {};
     return failure(
         ErrorCode::bad_configuration,
-        fmt::format("{0} uses the {1} format, which cannot be changed: start over with anel reset {0}, or {2}",
+        std::format("{0} uses the {1} format, which cannot be changed: start over with anel reset {0}, or {2}",
                     options.data, name_of(*stored), change_format_hint(options.data, wanted)));
 }
 
@@ -111,12 +112,12 @@ Result<void> prepare(UpOptions& options) {
     ANEL_TRY(choose_format(options));
     if (!find_file(ring.data).value_or(FileStatus{}).is_folder()) {
         if (const auto created = Folder::create_all(ring.data); !created)
-            return unusable(fmt::format("data folder {}: {}", options.data, reason_of(created.error())));
+            return unusable(std::format("data folder {}: {}", options.data, reason_of(created.error())));
     }
     const PermissionScope caller{User::caller};
     auto pattern = (std::filesystem::temp_directory_path(error) / "anel-up-XXXXXX").string();
     if (::mkdtemp(pattern.data()) == nullptr)
-        return failure(ErrorCode::io_failed, fmt::format("{}: {}", pattern, std::strerror(errno)));
+        return failure(ErrorCode::io_failed, std::format("{}: {}", pattern, std::strerror(errno)));
     ring.logs = pattern;
     return {};
 }
@@ -151,7 +152,7 @@ public:
         }
         const double took = seconds();
         const bool all_died = !children_.any_running("node");
-        if (all_died) fmt::print(stderr, "anel up: all nodes have exited\n");
+        if (all_died) print_error("anel up: all nodes have exited\n");
         children_.stop("client", client_stop_timeout);
         children_.stop("pull", node_stop_timeout);
         children_.stop("node", node_stop_timeout);
@@ -184,9 +185,8 @@ private:
         const auto done = auto_repair(options_.ring.data);
         if (!done) notices_.show(done.error());
         if (!done || (done->empty() && otherwise.empty())) return done.has_value();
-        fmt::print(stderr, "anel up: {}\n", printable(done->empty() ? otherwise : *done));
-        fmt::print(
-            stderr,
+        print_error("anel up: {}\n", printable(done->empty() ? otherwise : *done));
+        print_error(
             "anel up: only the ring may change output.txt. To start over, press Ctrl-C and run: {} reset --yes {}\n",
             program_invocation_name, options_.data);
         return true;
@@ -225,8 +225,8 @@ private:
     /// Restarts the PULL command if a signal has ended it, because its senders cannot fail over. Returns whether it did.
     bool restart_if_crashed(const Children::Child& child) {
         if (child.name != "pull" || child.exit_code >= 0 || signalled()) return false;
-        fmt::print(stderr, "anel up: restarting the PULL port, which ended with {}; its queued messages are lost\n",
-                   child.ending);
+        print_error("anel up: restarting the PULL port, which ended with {}; its queued messages are lost\n",
+                    child.ending);
         return start_pull().has_value();
     }
 
@@ -239,7 +239,7 @@ private:
         if (open_key_folders(options_.ring.data).and_then(keys_are_needed).value_or(false)) return {};
         const auto port = port_if_free(options_.pull_port, "there is no PULL port", "--pull-port");
         if (port == 0) return {};
-        fmt::print(stderr, "anel up: connect ZeroMQ REQ sockets to a node, and PUSH sockets to 127.0.0.1:{}\n", port);
+        print_error("anel up: connect ZeroMQ REQ sockets to a node, and PUSH sockets to 127.0.0.1:{}\n", port);
         return children_.start({"pull",
                                 {(program_folder() / "anel").string(), "send", "--quiet", "--pull",
                                  std::to_string(port), "--nodes", ring_.addresses()},
@@ -258,23 +258,22 @@ private:
                                   "--first-node", std::to_string(client % ring.nodes), "--interval-ms",
                                   std::to_string(*options_.interval_ms), "--together", (ring.logs / "start").string()},
                                  {},
-                                 ring.logs / fmt::format("client_{}.log", client)}));
+                                 ring.logs / std::format("client_{}.log", client)}));
         }
-        fmt::print(stderr, "anel up: {} on {}, {}, {}; logs in {}; press Ctrl-C to stop\n", plural(ring.nodes, "node"),
-                   nodes, plural(options_.clients, "client"), (ring.data / "output.txt").string(), ring.logs.string());
+        print_error("anel up: {} on {}, {}, {}; logs in {}; press Ctrl-C to stop\n", plural(ring.nodes, "node"), nodes,
+                    plural(options_.clients, "client"), (ring.data / "output.txt").string(), ring.logs.string());
         if (ring.feed_base_port != 0) {
-            fmt::print(stderr, "anel up: feeds for readers on 127.0.0.1:{}..{}\n", ring.feed_base_port,
-                       ring.feed_base_port + ring.nodes - 1);
+            print_error("anel up: feeds for readers on 127.0.0.1:{}..{}\n", ring.feed_base_port,
+                        ring.feed_base_port + ring.nodes - 1);
         }
         if (ring.hop_delay_ms > 0) {
-            fmt::print(
-                stderr,
+            print_error(
                 "anel up: messages wait {} ms at each hop so that you can watch; --hop-delay-ms 0 turns this off\n",
                 ring.hop_delay_ms);
         }
         if (!ring_.page().empty()) {
             const auto token = http_token(ring.data, search_token_file);
-            fmt::print(stderr, "anel up: status page: {}{}\n", ring_.page(), token ? "?token=" + *token : "");
+            print_error("anel up: status page: {}{}\n", ring_.page(), token ? "?token=" + *token : "");
         }
         return start_pull();
     }
@@ -323,14 +322,13 @@ private:
                              {"logs", options_.ring.logs.string()}});
             return;
         }
-        fmt::print(stderr,
-                   "\n"
-                   "anel up: {}, {} in {:.1f} s ({:.1f} messages/s)\n"
-                   "{}\n"
-                   "logs in {}\n",
-                   plural(rounds_, "round"), plural(messages_, "message"), took,
-                   static_cast<double>(messages_) / std::max(took, 0.001), fmt::join(nodes, ", "),
-                   options_.ring.logs.string());
+        print_error(
+            "\n"
+            "anel up: {}, {} in {:.1f} s ({:.1f} messages/s)\n"
+            "{}\n"
+            "logs in {}\n",
+            plural(rounds_, "round"), plural(messages_, "message"), took,
+            static_cast<double>(messages_) / std::max(took, 0.001), join(nodes, ", "), options_.ring.logs.string());
     }
 
     const UpOptions& options_;

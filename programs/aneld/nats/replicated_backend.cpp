@@ -1,6 +1,6 @@
-#include <fmt/format.h>
 
 #include <atomic>
+#include <format>
 #include <future>
 
 #include "common/base/try.hpp"
@@ -102,7 +102,7 @@ public:
             const bool applies =
                 warning != keys.warnings.end() && node != self_ && engine_.nodes->known().contains(node);
             engine_.warnings->set(
-                fmt::format("keys of {}", node.value),
+                std::format("keys of {}", node.value),
                 applies ? std::optional{Error{ErrorCode::bad_configuration, warning->second}} : std::nullopt);
         }
         return keys;
@@ -133,7 +133,7 @@ private:
         if (!rounds.empty()) {
             log_warning("the journal was damaged at round {}, so {} fetched from the servers again; check the disk",
                         rounds.front().value,
-                        rounds.size() == 1 ? "1 round was" : fmt::format("{} rounds were", rounds.size()));
+                        rounds.size() == 1 ? "1 round was" : std::format("{} rounds were", rounds.size()));
         }
         return {};
     }

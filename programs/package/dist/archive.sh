@@ -10,7 +10,7 @@ packaged=(libc6-dev libssl-dev libsodium-dev libzstd-dev zlib1g-dev libxxhash-de
     libboost-dev libboost-program-options-dev libmsgpack-cxx-dev nlohmann-json3-dev robin-map-dev)
 # The other libraries are built from Debian 13's source packages, in this order. Debian's static libzmq needs Kerberos,
 # which has no static build, and Debian has no static ISA-L.
-compiled=(zeromq3 cppzmq fmtlib prometheus-cpp nats.c libisal)
+compiled=(zeromq3 cppzmq prometheus-cpp nats.c libisal)
 
 options_of() {
     case "$1" in
@@ -20,7 +20,6 @@ options_of() {
         # When cross-compiling, libzmq does not detect these features and silently ignores the keepalive options.
         echo -DZMQ_HAVE_{{SOCK,O,EVENTFD}_CLOEXEC,SO_KEEPALIVE,TCP_KEEP{CNT,IDLE,INTVL},GETRANDOM}=1 ;;
     cppzmq) echo -DCPPZMQ_BUILD_TESTS=OFF ;;
-    fmtlib) echo -DFMT_DOC=OFF -DFMT_TEST=OFF ;;
     prometheus-cpp) echo -DENABLE_{PULL,PUSH,TESTING}=OFF -DUSE_THIRDPARTY_LIBRARIES=OFF ;;
     nats.c) echo -DNATS_BUILD_{EXAMPLES,STREAMING,LIB_SHARED}=OFF -DBUILD_TESTING=OFF -DNATS_BUILD_USE_SODIUM=ON ;;
     esac

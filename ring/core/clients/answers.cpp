@@ -1,27 +1,27 @@
 #include "ring/core/clients/answers.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/base/assert.hpp"
 
 namespace anel {
 
 std::string refusal_text::another_instance(const SessionEntry& session) {
-    return fmt::format("another instance is using this client id; its next client sequence is {}",
+    return std::format("another instance is using this client id; its next client sequence is {}",
                        session.last.value + 1);
 }
 
 std::string refusal_text::maybe_written(RejectCode code, const std::string& why) {
-    return fmt::format("the message may have been written, or may be written later ({}: {})", name_of(code), why);
+    return std::format("the message may have been written, or may be written later ({}: {})", name_of(code), why);
 }
 
 std::string refusal_text::over_rate(const ClientArrived& arrived, std::chrono::milliseconds wait) {
-    return fmt::format("{} may push {} bytes per second; try again in {} ms", arrived.sender.name, arrived.rate,
+    return std::format("{} may push {} bytes per second; try again in {} ms", arrived.sender.name, arrived.rate,
                        wait.count());
 }
 
 std::string refusal_text::reserved_id() {
-    return fmt::format("client ids that begin with '{}' are reserved for the nodes", anonymous_prefix);
+    return std::format("client ids that begin with '{}' are reserved for the nodes", anonymous_prefix);
 }
 
 Ack ack_of(const std::string& client_id, const SessionEntry& session, SequenceRuns runs) {

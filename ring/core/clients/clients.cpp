@@ -1,8 +1,7 @@
 #include "ring/core/clients/clients.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "common/base/assert.hpp"
@@ -42,7 +41,7 @@ void Clients::handle_text(const ClientArrived& arrived) {
         return refuse(RejectCode::malformed, "an empty message is not allowed; send at least one byte of UTF-8 text");
     if (const auto limit = context_.config.client_limits.message_bytes; text.size() > limit)
         return refuse(RejectCode::too_large,
-                      fmt::format("the message has {} bytes; the limit is {}", text.size(), limit));
+                      std::format("the message has {} bytes; the limit is {}", text.size(), limit));
     if (!is_utf8(text)) return refuse(RejectCode::malformed, why_not_text(arrived.frame.bytes()));
     keyed_.text_arrived(arrived, *options);
 }

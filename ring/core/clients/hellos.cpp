@@ -1,8 +1,7 @@
 #include "ring/core/clients/hellos.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 namespace anel {
@@ -154,8 +153,8 @@ void Hellos::refuse_hello(NodeClient& client, const SessionEntry* session) {
         // The table has room, so the session must have been created and then ended before we could reply.
         answers_.reject(client, {}, RejectCode::hello_first, session_changed);
     } else {
-        auto text = fmt::format("the ledger has {} sessions, and none is idle", sessions);
-        if (of_family > 0) text += fmt::format("; {} of them begin with '{}'", of_family, family);
+        auto text = std::format("the ledger has {} sessions, and none is idle", sessions);
+        if (of_family > 0) text += std::format("; {} of them begin with '{}'", of_family, family);
         answers_.reject(client, {}, RejectCode::too_many_sessions, std::move(text));
     }
 }

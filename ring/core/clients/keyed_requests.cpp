@@ -1,6 +1,6 @@
 #include "ring/core/clients/keyed_requests.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/hash/sha256.hpp"
 
@@ -19,7 +19,7 @@ KeyDigest digest_of(const Sender& sender, const IdempotencyKey& key, const Messa
     const auto fingerprint =
         key.fingerprint.empty() ? hash_bytes(sha256({first.payload})) : std::string{key.fingerprint};
     const std::string_view client = sender.first_id;
-    const auto sizes = fmt::format("{} {} {} {}\n", client.size(), key.scope.size(), key.name.size(), key.part);
+    const auto sizes = std::format("{} {} {} {}\n", client.size(), key.scope.size(), key.name.size(), key.part);
     // Only the first part can conflict. Later parts outlive it in the table, and must not block the key's next user.
     const auto id = hash_words(sha256({sizes, client, key.scope, key.name, key.part == 0 ? "" : fingerprint}));
     return {.id_high = id[0],
@@ -46,7 +46,7 @@ KeyedRequests::KeyedRequests(Context& context, KnownClients& known, RequestQueue
       answers_{answers},
       polls_{polls},
       rates_{rates},
-      own_id_{fmt::format("{}{}:{:016x}", anonymous_prefix, context.config.self.value, context.incarnation.value)} {}
+      own_id_{std::format("{}{}:{:016x}", anonymous_prefix, context.config.self.value, context.incarnation.value)} {}
 
 void KeyedRequests::text_arrived(const ClientArrived& arrived, const TextOptions& options) {
     const Message message{options.time.value_or(context_.now.wall_us), arrived.frame.text()};
@@ -166,7 +166,7 @@ void KeyedRequests::durable_raised() {
 void KeyedRequests::reply(KeyedRequest& request, const StoredKey& stored) {
     if (stored.digest.body != request.digest.body) {
         refuse(request, RejectCode::conflict,
-               fmt::format("this idempotency key was used for another body, at sequence {}; use a new key",
+               std::format("this idempotency key was used for another body, at sequence {}; use a new key",
                            stored.first.value));
     } else if (request.is_plain_text()) {
         answers_.reply(request.connection, TextOk{stored.first});

@@ -1,14 +1,13 @@
 #include "ring/core/clients/pushes.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <utility>
 
 namespace anel {
 namespace {
 
-std::string expected_text(ClientSequence next) { return fmt::format("expected client sequence {}", next.value); }
+std::string expected_text(ClientSequence next) { return std::format("expected client sequence {}", next.value); }
 
 /// Returns the ledger sequences that a round assigned to a client. If the round also ended the session, the result has
 /// two entries for the client, and the first one contains the sequences.

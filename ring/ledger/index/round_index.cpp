@@ -3,6 +3,7 @@
 #include <fcntl.h>
 
 #include <algorithm>
+#include <format>
 
 #include "common/files/io/bytes.hpp"
 #include "common/files/io/durable_file.hpp"
@@ -16,10 +17,10 @@ constexpr std::uint64_t index_entry_bytes = offsetof(IndexEntry, round);
 constexpr std::uint64_t entries_at_once = 256;
 constexpr const char* last_kind = "index.last";
 
-std::string last_name(std::uint64_t file) { return fmt::format("{}{}", file, last_ending); }
+std::string last_name(std::uint64_t file) { return std::format("{}{}", file, last_ending); }
 
 Result<File> open_index(const Folders& folders, const std::string& name, int flags = O_RDONLY) {
-    return folders.anel.open_file(fmt::format("{}/{}", index_folder, name), flags);
+    return folders.anel.open_file(std::format("{}/{}", index_folder, name), flags);
 }
 
 /// The folder may not exist yet.

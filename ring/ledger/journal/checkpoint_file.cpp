@@ -1,9 +1,9 @@
 #include "ring/ledger/journal/checkpoint_file.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <array>
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/data_folder/file_header.hpp"
@@ -183,7 +183,7 @@ Result<std::optional<CheckpointMark>> newest_mark(const Folders& folders, Ledger
 }
 
 std::unexpected<Error> checkpoint_is_damaged(const Folders& folders) {
-    return ledger_damaged(fmt::format("the newest checkpoint in {}/.anel/checkpoint is damaged", folders.path.string()),
+    return ledger_damaged(std::format("the newest checkpoint in {}/.anel/checkpoint is damaged", folders.path.string()),
                           hints::salvage(folders.path));
 }
 

@@ -1,11 +1,11 @@
 #include "ring/ledger/journal/segment.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <format>
 
 #include "common/base/assert.hpp"
 #include "common/files/data_folder/errors.hpp"
@@ -59,7 +59,7 @@ Result<std::unique_ptr<Segment>> Segment::open(const Folders& folders, SegmentNu
                                                const BootId& boot, Access access) {
     const bool write = access == Access::write;
     const std::string name = std::to_string(number.value);
-    const std::string what = fmt::format(".anel/journal/{}", name);
+    const std::string what = std::format(".anel/journal/{}", name);
     auto handle = ANEL_TRY(folders.journal.open_file(name, write ? O_RDWR : O_RDONLY));
     if (!handle.valid()) return nullptr;
     std::unique_ptr<Segment> segment{new Segment};
@@ -68,12 +68,12 @@ Result<std::unique_ptr<Segment>> Segment::open(const Folders& folders, SegmentNu
     segment->handle_ = std::move(handle);
     auto& header = segment->header_ = ANEL_TRY(read_header<SegmentHeader>(segment->handle_, MappedPage::bytes));
     if (header.magic != segment_magic) {
-        return ledger_damaged(fmt::format("{} is not a journal segment", what), hints::salvage(folders.path));
+        return ledger_damaged(std::format("{} is not a journal segment", what), hints::salvage(folders.path));
     }
     ANEL_TRY(check_not_newer(header.version, folder_version, what));
     if (header.version != folder_version || header.crc != crc_of_header(header) || header.number != number.value ||
         header.ledger != ledger.value) {
-        return ledger_damaged(fmt::format("the header of {} is damaged or belongs to another ledger", what),
+        return ledger_damaged(std::format("the header of {} is damaged or belongs to another ledger", what),
                               hints::salvage(folders.path));
     }
     segment->counters_ = ANEL_TRY(MappedPage::map(segment->handle(), write));
@@ -115,7 +115,7 @@ Result<void> Segment::seal() {
 }
 
 Result<std::uint64_t> Segment::complete() {
-    const auto name = fmt::format(".anel/journal/{}", header_.number);
+    const auto name = std::format(".anel/journal/{}", header_.number);
     // Dirty the counter page, so that the sync below fails if the page is lost from now on. The seal may already have
     // been lost, so check it afterwards.
     ANEL_TRY(touch_counters());
@@ -127,7 +127,7 @@ Result<std::uint64_t> Segment::complete() {
     if (slots < pinned_slot) {
         return failure(
             ErrorCode::epoch_must_end,
-            fmt::format("round {} was lost in a disk failure, but a paused node may still write it to output.txt",
+            std::format("round {} was lost in a disk failure, but a paused node may still write it to output.txt",
                         header_.base_round + pinned_slot),
             "resume or kill the paused node");
     }
@@ -295,7 +295,7 @@ void Segment::append(const RecordHeader& header) {
 }
 
 std::unexpected<Error> Segment::damaged(std::uint64_t slot, std::uint64_t offset, std::string_view why) const {
-    auto cause = fmt::format("the record of round {} (.anel/journal/{}, slot {}, byte {}) cannot be read back: {}",
+    auto cause = std::format("the record of round {} (.anel/journal/{}, slot {}, byte {}) cannot be read back: {}",
                              header_.base_round + slot, header_.number, slot, offset, why);
     if (slot <= final_slots_.value_or(durable())) {
         auto hint = hints::salvage(folder_);

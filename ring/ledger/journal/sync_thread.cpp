@@ -1,9 +1,8 @@
 #include "ring/ledger/journal/sync_thread.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cerrno>
+#include <format>
 
 #include "common/base/assert.hpp"
 #include "common/base/slow_sync.hpp"
@@ -182,7 +181,7 @@ Result<Round> SyncThread::sync(Watched& watched, Round decided) {
     // report a rollback.
     if (last < decided) {
         return modified_externally(
-            fmt::format("{} was rolled back to an earlier state while this node was running, and has lost round {}",
+            std::format("{} was rolled back to an earlier state while this node was running, and has lost round {}",
                         name, decided.value),
             "run anel verify, and restart this node");
     }

@@ -1,6 +1,7 @@
 #include "ring/ledger/journal/untrimmed_journal.hpp"
 
 #include <algorithm>
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/io/retry.hpp"
@@ -38,7 +39,7 @@ Result<void> LedgerView::unless_superseded(const Segment& segment, Result<void> 
 }
 
 std::unexpected<Error> missing_segment(const Folders& folders, SegmentNumber number) {
-    return ledger_damaged(fmt::format("{}/.anel/journal/{} is missing, and is still needed for recovery",
+    return ledger_damaged(std::format("{}/.anel/journal/{} is missing, and is still needed for recovery",
                                       folders.path.string(), number.value),
                           hints::put_back(folders.path));
 }
@@ -69,7 +70,7 @@ Result<UntrimmedJournal> find_untrimmed_journal(const LedgerView& view) {
         if (lowest <= needed) return untrimmed;
         auto now = ANEL_TRY(view.newest_mark());
         if (now == mark && !mark && numbers.front() == lowest) {
-            return ledger_damaged(fmt::format("the journal in {} is missing the segments before {}, and "
+            return ledger_damaged(std::format("the journal in {} is missing the segments before {}, and "
                                               ".anel/checkpoint has no valid checkpoint to replace them",
                                               folders.path.string(), lowest),
                                   hints::salvage(folders.path));
@@ -91,7 +92,7 @@ Result<Segment*> JournalWalk::next() {
     // There is no successor. Either this is the newest segment, or both it and its successor were trimmed during the
     // scan.
     if (!segment_ || ANEL_TRY(view_.is_trimmed(segment_->number()))) {
-        return try_again(fmt::format("segment {} was trimmed during the read", next_.value - 1));
+        return try_again(std::format("segment {} was trimmed during the read", next_.value - 1));
     }
     at_newest_ = true;
     return segment_.get();

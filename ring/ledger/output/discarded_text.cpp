@@ -3,6 +3,7 @@
 #include <fcntl.h>
 
 #include <algorithm>
+#include <format>
 
 #include "common/files/io/durable_file.hpp"
 #include "common/files/io/env.hpp"
@@ -36,7 +37,7 @@ Result<std::optional<std::filesystem::path>> save_discarded_text(const Folders& 
     }));
     if (confirm) ANEL_TRY(confirm());
     const auto& file = output.manifest().with_offset(range.begin);
-    const auto name = fmt::format("{:06d}-{}-{:08x}.txt", file.number, range.begin - file.base, crc);
+    const auto name = std::format("{:06d}-{}-{:08x}.txt", file.number, range.begin - file.base, crc);
     ANEL_TRY(copy.publish(name));
     return folders.path / discarded_folder / name;
 }
@@ -44,10 +45,10 @@ Result<std::optional<std::filesystem::path>> save_discarded_text(const Folders& 
 Result<std::string> set_aside(const Folders& folders, const std::string& name) {
     const auto folder = ANEL_TRY(make_folder(folders, folders.data, discarded_folder));
     const auto file = ANEL_TRY(folders.data.open_file(name));
-    const auto copy = fmt::format("{:06d}-{:08x}{}", rotated_number(name).value_or(0), env().random() >> 32U,
+    const auto copy = std::format("{:06d}-{:08x}{}", rotated_number(name).value_or(0), env().random() >> 32U,
                                   name.substr(name.find(".txt")));
     ANEL_TRY(folder.link(file, copy).value_or(false) ? folder.sync() : copy_whole(file, folder, copy));
-    return fmt::format("{}/{}", discarded_folder, copy);
+    return std::format("{}/{}", discarded_folder, copy);
 }
 
 Result<void> clear_old_ledgers(const Folders& folders, std::uint64_t number) {

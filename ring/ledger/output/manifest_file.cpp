@@ -3,6 +3,7 @@
 #include <fcntl.h>
 
 #include <cerrno>
+#include <format>
 #include <utility>
 
 #include "common/base/assert.hpp"
@@ -35,7 +36,7 @@ std::uint64_t chunk_of(std::uint64_t file) {
     ANEL_ASSERT(file >= first_chunk);
     return file - (file - first_chunk) % chunk_entries;
 }
-std::string chunk_name(std::uint64_t chunk) { return fmt::format("{}{}", manifest_prefix, chunk); }
+std::string chunk_name(std::uint64_t chunk) { return std::format("{}{}", manifest_prefix, chunk); }
 std::string marker_name(std::uint64_t chunk) { return chunk_name(chunk).append(marker_ending); }
 
 /// Parses the name of a chunk or marker. Returns nullopt for any other name.
@@ -98,7 +99,7 @@ Result<Manifest> read_chunks(const Folder& anel, const Chunks& chunks, const Man
     std::uint64_t next = chunks.first + older.size();
     const auto damaged = [&] {
         return ledger_damaged(
-            fmt::format(".anel/{} is damaged or missing (entry {})", chunk_name(chunk_of(next)), next));
+            std::format(".anel/{} is damaged or missing (entry {})", chunk_name(chunk_of(next)), next));
     };
     for (auto chunk = next; chunk <= chunks.last; chunk += chunk_entries) {
         const auto entries = ANEL_TRY(read_manifest_chunk(anel, chunk));
@@ -201,7 +202,7 @@ Result<std::vector<OutputFile>> intact_manifest_entries(const Folder& anel) {
 std::uint64_t first_manifest_entry(std::uint64_t oldest) { return chunk_of(std::max(oldest - 1, first_chunk)); }
 
 std::unexpected<Error> manifest_is_cut(const std::filesystem::path& folder) {
-    return ledger_damaged(fmt::format("{}/.anel/manifest.* was removed or shortened", folder.string()),
+    return ledger_damaged(std::format("{}/.anel/manifest.* was removed or shortened", folder.string()),
                           hints::salvage(folder));
 }
 

@@ -5,7 +5,7 @@
 // once, so a node that resumes after a pause cannot replace output.txt with an older file.
 #pragma once
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/files/data_folder/folders.hpp"
 #include "common/files/io/folder.hpp"
@@ -29,7 +29,7 @@ struct OutputFile {
 /// The name of the newest file, in the data folder.
 inline constexpr const char* output_name = "output.txt";
 /// The name of a rotated file, in the data folder.
-[[nodiscard]] inline std::string rotated_name(std::uint64_t file) { return fmt::format("output.{:06d}.txt", file); }
+[[nodiscard]] inline std::string rotated_name(std::uint64_t file) { return std::format("output.{:06d}.txt", file); }
 /// The name of a rotated file after compression.
 [[nodiscard]] inline std::string archive_name(std::uint64_t file) { return rotated_name(file) + ".zst"; }
 /// Extracts the file number from the name of a rotated file or archive. Leading zeros are optional. Returns nullopt for
@@ -37,7 +37,7 @@ inline constexpr const char* output_name = "output.txt";
 [[nodiscard]] std::optional<std::uint64_t> rotated_number(std::string_view name);
 /// The unique hidden name of a new file before it becomes output.txt.
 [[nodiscard]] inline std::string waiting_name(const OutputFile& file) {
-    return fmt::format(".output.{:06d}.{:016x}", file.number, file.tag);
+    return std::format(".output.{:06d}.{:016x}", file.number, file.tag);
 }
 /// The temporary name of a new archive. The temporary file is always safe to delete, because the original is kept until
 /// the archive has its final name.
@@ -48,7 +48,7 @@ inline constexpr const char* index_folder = "index";
 inline constexpr std::string_view last_ending = ".last";
 /// The path of a file's index, relative to the data folder.
 [[nodiscard]] inline std::string index_name(std::uint64_t file) {
-    return fmt::format("{}/{}/{}", ledger_folder, index_folder, file);
+    return std::format("{}/{}/{}", ledger_folder, index_folder, file);
 }
 /// Parses the number and tag in a hidden name. Returns nullopt for other names.
 [[nodiscard]] std::optional<OutputFile> waiting_file(const std::string& name);

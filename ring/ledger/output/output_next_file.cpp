@@ -4,11 +4,11 @@
 // file in the segment's header. From then on, any node may rename the file to output.txt. The first rename succeeds,
 // and later attempts find nothing to rename.
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/io/durable_file.hpp"
@@ -29,13 +29,13 @@ Result<void> OutputReader::check_rotated_name() const {
     const auto rotated = rotated_name(newest().number);
     if (const auto other = data_.find(rotated, AT_SYMLINK_NOFOLLOW); other && other->inode != identity().inode) {
         return modified_externally(
-            fmt::format("{} already exists, but the next rotation needs that name for output.txt",
+            std::format("{} already exists, but the next rotation needs that name for output.txt",
                         (path_ / rotated).string()),
             "move it away");
     }
     if (const auto archive = archive_name(newest().number); data_.find(archive)) {
         return modified_externally(
-            fmt::format("{} already exists, but the next rotation needs that file number", (path_ / archive).string()),
+            std::format("{} already exists, but the next rotation needs that file number", (path_ / archive).string()),
             "move it away");
     }
     return {};

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/io/durable_file.hpp"
@@ -118,7 +119,7 @@ Result<std::uint64_t> OutputReader::tail_hash(std::uint64_t end) const {
     auto got = ANEL_TRY(read(tail, end - tail.size()));
     if (got < tail.size()) {
         return modified_externally(
-            fmt::format("output.txt is shorter than the {} bytes known to have been written", end),
+            std::format("output.txt is shorter than the {} bytes known to have been written", end),
             "stop all nodes and run anel repair on the data folder");
     }
     return XXH3_64bits(tail.data(), tail.size());
@@ -150,7 +151,7 @@ Result<bool> OutputReader::open_newest() {
         if (!handle.valid()) return false;
         const auto identity = ANEL_TRY(handle.identity());
         if (!ANEL_TRY(handle.status()).is_regular()) {
-            return unusable(fmt::format("{} is not a regular file", (path_ / output_name).string()), "move it away");
+            return unusable(std::format("{} is not a regular file", (path_ / output_name).string()), "move it away");
         }
         // A rotation updates the manifest before it replaces output.txt. Check that neither step happened while we were
         // opening the file, so that we know which manifest entry describes it.

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/text/lines.hpp"
@@ -17,7 +18,7 @@ namespace anel {
 Result<File> OutputReader::open_rotated(const std::string& file, int access) const {
     const bool is_special = !data_.find(file).value_or(FileStatus{.mode = S_IFREG}).is_regular();
     if (!writable_)
-        return is_special ? modified_externally(fmt::format("{} is not a regular file", file), "move it away")
+        return is_special ? modified_externally(std::format("{} is not a regular file", file), "move it away")
                           : data_.open_file(file);
     // A restored file may belong to another user. An unreadable file must not stop a node, so treat it as deleted.
     const auto readable = data_.check_access(file, R_OK);

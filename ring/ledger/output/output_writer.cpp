@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <format>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/io/env.hpp"
@@ -223,7 +224,7 @@ Result<std::uint64_t> OutputWriter::checked_size(std::uint64_t bytes) const {
     const auto size = status->bytes;
     if (size < least) {
         return modified_externally(
-            fmt::format("output.txt was shortened to {}, but {} were written", plural(size, "byte"), least),
+            std::format("output.txt was shortened to {}, but {} were written", plural(size, "byte"), least),
             hints::repair(path_));
     }
     return newest().base + size;

@@ -1,9 +1,9 @@
 #include "ring/ledger/output/removals.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <cerrno>
+#include <format>
 #include <string>
 
 #include "common/files/io/durable_file.hpp"
@@ -41,7 +41,7 @@ Result<void> begin_removals(const Folders& folders, const OutputReader& output) 
 }
 
 std::string missing_oldest_hint(const std::filesystem::path& folder) {
-    return fmt::format("put it back, or run anel repair {0} --from BACKUP; to give it up, run anel prune {0}",
+    return std::format("put it back, or run anel repair {0} --from BACKUP; to give it up, run anel prune {0}",
                        folder.string());
 }
 

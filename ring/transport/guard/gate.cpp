@@ -1,6 +1,6 @@
 #include "ring/transport/guard/gate.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/protocol/feed_protocol.hpp"
 #include "ring/transport/frames.hpp"
@@ -47,7 +47,7 @@ std::uint16_t Gate::open(Socket& served, FindStranger find_stranger) {
         const auto stranger = find(connection.get());
         if (!stranger) return to_served_->pass(connection);
         const auto hint =
-            stranger->user ? fmt::format("user {} may not read output.txt", *stranger->user) : stranger->error;
+            stranger->user ? std::format("user {} may not read output.txt", *stranger->user) : stranger->error;
         if (!hint.empty()) guard_.refusals().add_hint(peer_address(connection.get()), hint);
         to_refused_->pass(connection);
     });

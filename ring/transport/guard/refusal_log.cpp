@@ -1,7 +1,6 @@
 #include "ring/transport/guard/refusal_log.hpp"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <utility>
 
 #include "common/os/address.hpp"
@@ -24,15 +23,15 @@ void RefusalLog::add(Reason reason, std::string_view address, std::string_view w
         ++left_out_;
         return;
     }
-    auto line = fmt::format("refused {}: {}", address, why);
+    auto line = std::format("refused {}: {}", address, why);
     if (left_out_ > 0)
-        line += fmt::format("; {} since this was last logged", plural(std::exchange(left_out_, 0), "other refusal"));
+        line += std::format("; {} since this was last logged", plural(std::exchange(left_out_, 0), "other refusal"));
     lines_.put(std::move(line));
 }
 
 void RefusalLog::add_hint(std::string_view address, std::string_view hint, Clock::time_point now) {
     constexpr std::size_t hinted_max = 64;
-    auto line = fmt::format("{}: {}", without_ipv4_mapping(address), hint);
+    auto line = std::format("{}: {}", without_ipv4_mapping(address), hint);
     const std::lock_guard lock{mutex_};
     std::erase_if(hinted_, [now](const auto& one) { return now - one.second >= 10 * period; });
     if (hinted_.size() < hinted_max && hinted_.emplace(line, now).second) lines_.put(std::move(line));

@@ -1,9 +1,9 @@
 // An Anel client on a plain socket, which costs as little as the clients of the other systems.
 //
 // It speaks ZMTP 3.0 (rfc.zeromq.org/spec/23) with the NULL mechanism, as a DEALER.
-#include <fmt/format.h>
 #include <unistd.h>
 
+#include <format>
 #include <stdexcept>
 
 #include "common/protocol/client_protocol.hpp"
@@ -32,7 +32,7 @@ void append_frame(std::string& out, unsigned flags, std::string_view body) {
 class AnelConversation : public Conversation {
 public:
     AnelConversation(const Load& load, std::size_t client)
-        : batch_{load.batch}, client_id_{fmt::format("load-{}-{}", ::getpid(), client)}, payload_(load.size, 'x') {}
+        : batch_{load.batch}, client_id_{std::format("load-{}-{}", ::getpid(), client)}, payload_(load.size, 'x') {}
 
     std::string greeting() override {
         auto out = greeting_text();

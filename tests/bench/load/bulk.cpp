@@ -1,10 +1,10 @@
 // Bulk load on Anel: each client posts messages through the library as fast as its window allows.
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <atomic>
 #include <iostream>
 #include <mutex>
+#include <print>
 #include <stdexcept>
 #include <thread>
 
@@ -65,7 +65,7 @@ void run_bulk(const Load& load) {
 void run_pause(const Load& load) {
     Meter meter{load};
     const std::chrono::duration<double, std::milli> longest = post_until(load, meter, [] { std::cin.get(); });
-    fmt::print("{{\"pause_ms\": {}}}\n", longest.count());
+    std::print("{{\"pause_ms\": {}}}\n", longest.count());
 }
 
 }  // namespace anel::bench

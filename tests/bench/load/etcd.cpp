@@ -1,8 +1,8 @@
 // An etcd client that puts a new key with each gRPC request. It writes the few HTTP/2 frames by hand, because both
 // etcd's JSON gateway and a gRPC library would cost more than the request itself.
-#include <fmt/format.h>
 #include <unistd.h>
 
+#include <format>
 #include <stdexcept>
 #include <unordered_set>
 
@@ -39,7 +39,7 @@ void append_frame(std::string& out, FrameType type, unsigned flags, std::uint32_
 
 /// HPACK's "literal without indexing, new name", short strings as they are.
 std::string header_field(std::string_view name, std::string_view value) {
-    return fmt::format("{}{}{}{}{}", '\0', static_cast<char>(name.size()), name, static_cast<char>(value.size()),
+    return std::format("{}{}{}{}{}", '\0', static_cast<char>(name.size()), name, static_cast<char>(value.size()),
                        value);
 }
 
@@ -55,7 +55,7 @@ std::string proto_field(unsigned number, std::string_view value) {
 class EtcdConversation : public Conversation {
 public:
     EtcdConversation(const Load& load, std::size_t client)
-        : key_prefix_{fmt::format("{}/{}/", ::getpid(), client)},
+        : key_prefix_{std::format("{}/{}/", ::getpid(), client)},
           value_(load.size, 'x'),
           headers_{header_field(":method", "POST") + header_field(":scheme", "http") +
                    header_field(":path", "/etcdserverpb.KV/Put") + header_field(":authority", "localhost") +
@@ -124,7 +124,7 @@ private:
 
     /// PutRequest {key = 1, value = 2}, after gRPC's five-byte prefix.
     [[nodiscard]] std::string body() const {
-        const auto message = proto_field(1, fmt::format("{}{:012}", key_prefix_, sequence_)) + proto_field(2, value_);
+        const auto message = proto_field(1, std::format("{}{:012}", key_prefix_, sequence_)) + proto_field(2, value_);
         return std::string(1, '\0') + big_endian(message.size(), 4) + message;
     }
 

@@ -1,6 +1,6 @@
 // A client of Anel's HTTP gateway that posts one batch of lines per request over a keep-alive connection.
-#include <fmt/format.h>
 
+#include <format>
 #include <stdexcept>
 
 #include "tests/bench/load/conversation.hpp"
@@ -11,7 +11,7 @@ namespace {
 class GatewayConversation : public Conversation {
 public:
     explicit GatewayConversation(const Load& load)
-        : request_{fmt::format("POST /lines HTTP/1.1\r\nHost: localhost\r\nContent-Length: {}\r\n\r\n",
+        : request_{std::format("POST /lines HTTP/1.1\r\nHost: localhost\r\nContent-Length: {}\r\n\r\n",
                                load.batch * (load.size + 1))} {
         for (std::size_t line = 0; line < load.batch; ++line) request_ += load.payload() + '\n';
     }

@@ -1,7 +1,7 @@
 // Redis clients that use hiredis: a threaded writer with one connection per thread, and a reader.
-#include <fmt/format.h>
 #include <unistd.h>
 
+#include <format>
 #include <memory>
 #include <span>
 #include <stdexcept>
@@ -26,7 +26,7 @@ auto connect_to_redis(const Load& load, std::size_t client) {
 void run_hiredis(const Load& load) {
     run_client_threads(load, [&](std::size_t number, Meter& meter) {
         const auto redis = connect_to_redis(load, number);
-        const auto producer = fmt::format("{}-{}", ::getpid(), number);
+        const auto producer = std::format("{}-{}", ::getpid(), number);
         unsigned sent = 0;
         send_one_by_one(load, number, meter, [&](const std::string& payload) {
             auto* reply = static_cast<redisReply*>(

@@ -1,8 +1,9 @@
 // Anel clients that use the C++ library or a libzmq socket, and wait for each ack before they send again.
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <format>
+#include <print>
 #include <stdexcept>
 #include <thread>
 #include <zmq.hpp>
@@ -29,7 +30,7 @@ client::Options options_of_process(const Load& load, std::size_t number) {
     client::Options options;
     options.nodes = load.addresses();
     options.first_node = (load.first + number) % load.ports.size();
-    options.client_id = fmt::format("library-{}", ::getpid());
+    options.client_id = std::format("library-{}", ::getpid());
     return options;
 }
 
@@ -63,7 +64,7 @@ void run_first_acks(const Load& load) {
         ::_exit(0);  // The destructor could wait for the overloaded ring.
     });
     // Every process has counted the time of the slowest one.
-    fmt::print("{{\"all_acked_ms\": {}}}\n", sum_ms / load.clients);
+    std::print("{{\"all_acked_ms\": {}}}\n", sum_ms / load.clients);
 }
 
 void run_threads(const Load& load) {
@@ -76,7 +77,7 @@ void run_threads(const Load& load) {
         send_one_by_one(load, number, meter, [&](const std::string& payload) {
             constexpr std::chrono::minutes timeout{1};
             const auto outcome = load.idempotent
-                                     ? shared.send(payload, timeout, fmt::format("{}-{}-{}", process, number, ++sent))
+                                     ? shared.send(payload, timeout, std::format("{}-{}-{}", process, number, ++sent))
                                      : shared.send(payload, timeout);
             if (!std::holds_alternative<client::Durable>(outcome))
                 throw std::runtime_error{"a message did not become durable"};
@@ -100,7 +101,7 @@ void run_dealer(const Load& load) {
         zmq::socket_t socket{context, zmq::socket_type::dealer};
         socket.set(zmq::sockopt::linger, 0);
         socket.connect("tcp://" + load.address(number));
-        const auto client_id = fmt::format("dealer-{}", ::getpid());
+        const auto client_id = std::format("dealer-{}", ::getpid());
         ask<Welcome>(socket, encode(HelloRequest{client_id, Instance{1}, ClientSequence{0}}));
         ClientSequence sent;
         send_one_by_one(load, number, meter, [&](const std::string& payload) {

@@ -1,8 +1,8 @@
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <cmath>
 #include <nlohmann/json.hpp>
+#include <print>
 #include <thread>
 
 #include "tests/bench/load/load.hpp"
@@ -78,9 +78,9 @@ void Meter::report() const {
                              {"max_us", latencies.back()}};
     }
     if (poisson_) result["latencies_us"] = latencies;
-    fmt::print("{}\n", result.dump());
+    std::print("{}\n", result.dump());
 }
 
-void report_count(std::uint64_t messages, double seconds) { fmt::print("{}\n", count_of(messages, seconds).dump()); }
+void report_count(std::uint64_t messages, double seconds) { std::print("{}\n", count_of(messages, seconds).dump()); }
 
 }  // namespace anel::bench

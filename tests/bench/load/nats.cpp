@@ -1,7 +1,7 @@
 // A NATS JetStream client that publishes to an existing stream, and receives the acks in its inbox.
-#include <fmt/format.h>
 #include <unistd.h>
 
+#include <format>
 #include <stdexcept>
 
 #include "tests/bench/load/conversation.hpp"
@@ -12,15 +12,15 @@ namespace {
 class NatsConversation : public Conversation {
 public:
     NatsConversation(const Load& load, std::size_t client)
-        : inbox_{fmt::format("_INBOX.{}.{}", ::getpid(), client)}, payload_{load.payload()} {}
+        : inbox_{std::format("_INBOX.{}.{}", ::getpid(), client)}, payload_{load.payload()} {}
 
     std::string greeting() override {
-        return fmt::format("CONNECT {{\"verbose\":false,\"pedantic\":false,\"headers\":true}}\r\nSUB {} 1\r\n", inbox_);
+        return std::format("CONNECT {{\"verbose\":false,\"pedantic\":false,\"headers\":true}}\r\nSUB {} 1\r\n", inbox_);
     }
     bool request(std::string& out) override {
         // With an id the stream drops a repeat, as Anel does.
-        const auto headers = fmt::format("NATS/1.0\r\nNats-Msg-Id: {}.{}\r\n\r\n", inbox_, ++sent_);
-        out += fmt::format("HPUB bench {} {} {}\r\n{}{}\r\n", inbox_, headers.size(), headers.size() + payload_.size(),
+        const auto headers = std::format("NATS/1.0\r\nNats-Msg-Id: {}.{}\r\n\r\n", inbox_, ++sent_);
+        out += std::format("HPUB bench {} {} {}\r\n{}{}\r\n", inbox_, headers.size(), headers.size() + payload_.size(),
                            headers, payload_);
         return true;
     }

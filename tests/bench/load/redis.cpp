@@ -1,10 +1,11 @@
 // A Redis client that appends to one stream with XADD. A batch is one entry, with a field for each message.
 // The server replies after it has synced its append-only file.
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <array>
 #include <cstdio>
+#include <format>
+#include <print>
 #include <stdexcept>
 
 #include "tests/bench/load/conversation.hpp"
@@ -12,17 +13,17 @@
 namespace anel::bench {
 namespace {
 
-std::string bulk(std::string_view text) { return fmt::format("${}\r\n{}\r\n", text.size(), text); }
+std::string bulk(std::string_view text) { return std::format("${}\r\n{}\r\n", text.size(), text); }
 
 class RedisConversation : public Conversation {
 public:
     RedisConversation(const Load& load, std::size_t client)
         : load_{load},
-          producer_{load.idempotent ? bulk(fmt::format("{}-{}", ::getpid(), client)) : ""},
+          producer_{load.idempotent ? bulk(std::format("{}-{}", ::getpid(), client)) : ""},
           entry_{entry()} {}
 
     bool request(std::string& out) override {
-        out += fmt::format("*{}\r\n", (producer_.empty() ? 3 : 6) + 2 * load_.batch);
+        out += std::format("*{}\r\n", (producer_.empty() ? 3 : 6) + 2 * load_.batch);
         out += "$4\r\nXADD\r\n$3\r\nlog\r\n";
         if (!producer_.empty()) out += "$4\r\nIDMP\r\n" + producer_ + bulk(std::to_string(++sent_));
         if (load_.rate != 0) entry_ = entry();
@@ -71,12 +72,12 @@ void run_redis_reader(const Load& load) {
         return text.substr(0, text.find('\r'));
     };
     for (std::string last = "$";; std::fflush(stdout)) {
-        const auto request = fmt::format("XREAD BLOCK 0 STREAMS log {}\r\n", last);
+        const auto request = std::format("XREAD BLOCK 0 STREAMS log {}\r\n", last);
         if (::write(socket.get(), request.data(), request.size()) < 0) throw std::runtime_error{"redis has ended"};
         // [["log", [[id, ["m", message]], ...]]]: a line for each list, and two for each text.
         for (auto entries = std::stoul(std::string{line(4).substr(1)}); entries > 0; --entries) {
             last = line(2);
-            fmt::print("{}\n", line(4));
+            std::print("{}\n", line(4));
         }
     }
 }

@@ -125,7 +125,7 @@ class Installed(unittest.TestCase):
         folder = self.in_a_folder("shared")
         archive = next(self.prefix.rglob("libanel.a"))
         run("g++", "-shared", "-o", folder / "all.so", "-Wl,--whole-archive", archive, "-Wl,--no-whole-archive",
-            "-lzmq", "-lfmt", "-pthread")
+            "-lzmq", "-pthread")
 
     def test_only_the_files_that_users_need_are_installed(self):
         headers = {path.name for path in (self.prefix / "include" / "anel").iterdir()}

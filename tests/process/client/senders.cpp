@@ -4,9 +4,10 @@
 // Thread 1 sends "1 0", "1 1", and so on. It prints a line for each message whose outcome is not Durable, and finally
 // "1 sent COUNT". Occasionally it pushes with a callback instead. The exit status is 1 if a callback ran on a sending
 // thread.
-#include <fmt/format.h>
 
 #include <cstdio>
+#include <format>
+#include <print>
 #include <thread>
 
 #include "anel/client.hpp"
@@ -24,17 +25,17 @@ void send_all(const std::stop_token& end, Client& client, int thread, std::chron
     };
     int count = 0;
     while (!end.stop_requested()) {
-        const auto text = fmt::format("{} {}", thread, count);
+        const auto text = std::format("{} {}", thread, count);
         if (count % 5 == 4 && client.push(text, 1, callback)) {
             ++count;
             continue;
         }
         const auto outcome = client.send(text, 1, deadline);
-        if (std::holds_alternative<Unknown>(outcome)) fmt::print("{} unknown\n", text);
-        if (const auto* refused = std::get_if<Refused>(&outcome)) fmt::print("{} {}\n", text, name_of(refused->code));
+        if (std::holds_alternative<Unknown>(outcome)) std::print("{} unknown\n", text);
+        if (const auto* refused = std::get_if<Refused>(&outcome)) std::print("{} {}\n", text, name_of(refused->code));
         else ++count;
     }
-    fmt::print("{} sent {}\n", thread, count);
+    std::print("{} sent {}\n", thread, count);
 }
 
 }  // namespace

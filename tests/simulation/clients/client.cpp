@@ -1,9 +1,8 @@
 #include "tests/simulation/clients/client.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cmath>
+#include <format>
 #include <memory>
 
 #include "tests/simulation/clients/payloads.hpp"
@@ -45,7 +44,7 @@ void Client::crash() {
     world_.strike(Fault::client_killed);
     if (world_.random.chance(world_.plan.state_lost)) {
         world_.strike(Fault::state_lost);
-        world_.tell([&] { return fmt::format("client {} loses its state", id_); });
+        world_.tell([&] { return std::format("client {} loses its state", id_); });
         begin_anew();
     } else if (may_push() == 0 || sent_.value == 0) {
         new_instance();
@@ -64,7 +63,7 @@ void Client::begin_anew() {
 
 void Client::become_copy_of(const Client& other) {
     world_.strike(Fault::state_copied);
-    world_.tell([&] { return fmt::format("client {} begins with the state of {}", name_, other.name_); });
+    world_.tell([&] { return std::format("client {} begins with the state of {}", name_, other.name_); });
     const std::size_t count = other.sent_.value == 0 ? 0 : other.may_push();
     in_doubt_.clear();
     unacked_.assign(other.unacked_.begin(), other.unacked_.begin() + static_cast<std::ptrdiff_t>(count));
@@ -95,7 +94,7 @@ void Client::settle_in_doubt(const Welcome& welcome) {
     if (!judge_.took_over(id_, welcome.session_epoch, probed_session_epoch_))
         return world_.count("resumes with somebody in between");
     if (welcome.last.next() < items.front().sequence || (welcome.last > items.back().sequence && !is_replica_))
-        throw Violation{fmt::format("S2: client {} resumes at {}, outside of its messages", id_, welcome.last.value)};
+        throw Violation{std::format("S2: client {} resumes at {}, outside of its messages", id_, welcome.last.value)};
     world_.count("resumes");
     for (; !items.empty() && items.front().sequence <= welcome.last; items.pop_front())
         judge_.acked(items.front().payload);
@@ -146,7 +145,7 @@ void Client::hello() {
     leaving_ = false;
     cursor_ = 0;
     world_.tell([&] {
-        return fmt::format("client {} -> node {} hello sent={} session_epoch={}", id_, node_.value, sent_.value,
+        return std::format("client {} -> node {} hello sent={} session_epoch={}", id_, node_.value, sent_.value,
                            session_epoch_to_name().value);
     });
     const auto frame = Blob::of(
@@ -182,7 +181,7 @@ void Client::make_messages() {
         static_cast<std::uint64_t>(per_tick) + (world_.random.chance(per_tick - std::floor(per_tick)) ? 1U : 0U);
     if (!world_.faults) count = left_;
     for (; count > 0 && left_ > 0; --count, --left_) {
-        auto payload = nasty_payload(world_.random, fmt::format("{}/{}", name_, ++made_));
+        auto payload = nasty_payload(world_.random, std::format("{}/{}", name_, ++made_));
         payload.append(world_.plan.padding, 'x');
         // Clocks of clients are coarse and wrong, so that ties and steps back happen.
         const auto time = static_cast<Timestamp>(world_.random.below(20));
@@ -270,16 +269,16 @@ void Client::heard(LineNumber line, const ClientReply& reply) {
 void Client::on(const Welcome& welcome) {
     if (welcome.client_id != id_ || welcome.node != node_) throw Violation{"a welcome for another client or node"};
     if (sent_.value > 0 && welcome.session_epoch != session_epoch_) {
-        throw Violation{fmt::format("S3: client {} pushed under the session epoch {} and is welcomed to {}", id_,
+        throw Violation{std::format("S3: client {} pushed under the session epoch {} and is welcomed to {}", id_,
                                     session_epoch_.value, welcome.session_epoch.value)};
     }
     session_epoch_ = welcome.session_epoch;
     // What an instance that has sent nothing believes is what it inherited; that session may have retired since.
     if (sent_.value > 0 && (welcome.last < acked_ || (welcome.last > sent_ && !(probing_ && is_replica_)))) {
-        throw Violation{fmt::format("S2: client {} is welcomed at {}, acked are {}, sent {}", id_, welcome.last.value,
+        throw Violation{std::format("S2: client {} is welcomed at {}, acked are {}, sent {}", id_, welcome.last.value,
                                     acked_.value, sent_.value)};
     }
-    world_.tell([&] { return fmt::format("client {} <- node {} welcome {}", id_, node_.value, welcome.last.value); });
+    world_.tell([&] { return std::format("client {} <- node {} welcome {}", id_, node_.value, welcome.last.value); });
     if (probing_) return take_over();
     if (!in_doubt_.empty()) settle_in_doubt(welcome);
     welcomed_ = true;
@@ -290,7 +289,7 @@ void Client::on(const Welcome& welcome) {
 
 void Client::on(const Ack& ack) {
     if (ack.client_id != id_ || (ack.last > sent_ && !probing_)) {
-        throw Violation{fmt::format("{}: an ack of what was not sent", id_)};
+        throw Violation{std::format("{}: an ack of what was not sent", id_)};
     }
     const auto of = [&](const std::deque<Item>& items) {
         for (const auto& item : items) {
@@ -317,7 +316,7 @@ void Client::on(const Busy& busy) {
 }
 
 void Client::on(const Reject& reject) {
-    world_.tell([&] { return fmt::format("client {} <- reject {} {}", id_, name_of(reject.code), reject.text); });
+    world_.tell([&] { return std::format("client {} <- reject {} {}", id_, name_of(reject.code), reject.text); });
     quiet_until_ = world_.now() + world_.random.between(1ms, 100ms);
     switch (reject.code) {
         case RejectCode::too_large:
@@ -328,7 +327,7 @@ void Client::on(const Reject& reject) {
         case RejectCode::other_history:
         case RejectCode::unknown:
             throw Violation{
-                fmt::format("{}: a good request was refused: {} {}", id_, name_of(reject.code), reject.text)};
+                std::format("{}: a good request was refused: {} {}", id_, name_of(reject.code), reject.text)};
         case RejectCode::conflict:
         case RejectCode::session_retired: return start_new_session(reject.sequence);
         case RejectCode::gap:
@@ -354,7 +353,7 @@ void Client::start_new_session(ClientSequence unwritten) {
         world_.count("messages given up");
         unacked_.erase(unacked_.begin(), unacked_.begin() + static_cast<std::ptrdiff_t>(pushed));
     } else if (pushed > 0 && unacked_.front().sequence < unwritten) {
-        throw Violation{fmt::format("S6: {} is told that {} is not written, and nothing of {}", id_, unwritten.value,
+        throw Violation{std::format("S6: {} is told that {} is not written, and nothing of {}", id_, unwritten.value,
                                     unacked_.front().sequence.value)};
     } else if (pushed > 0) {
         world_.count("pushed again under another instance");
@@ -371,7 +370,7 @@ void Client::on(const ByeReply& bye_reply) {
 }
 
 std::string Client::describe() const {
-    return fmt::format("client {} at node {}: {} unacked, acked {}, sent {}, welcomed {}, cursor {}, leaving {}", id_,
+    return std::format("client {} at node {}: {} unacked, acked {}, sent {}, welcomed {}, cursor {}, leaving {}", id_,
                        node_.value, unacked_.size(), acked_.value, sent_.value, welcomed_, cursor_, leaving_);
 }
 

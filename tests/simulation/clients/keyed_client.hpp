@@ -2,7 +2,7 @@
 // at once, repeats requests that were answered long ago, and reuses keys for other bodies.
 #pragma once
 
-#include <fmt/format.h>
+#include <format>
 
 #include "tests/simulation/client_network.hpp"
 #include "tests/simulation/judge/judge.hpp"
@@ -25,7 +25,7 @@ public:
     }
     void hurry() { left_ += 1; }
     [[nodiscard]] bool done() const { return left_ == 0; }
-    [[nodiscard]] std::string describe() const { return fmt::format("keyed client {}: {} left", id_, left_); }
+    [[nodiscard]] std::string describe() const { return std::format("keyed client {}: {} left", id_, left_); }
 
 private:
     struct Request {
@@ -50,11 +50,11 @@ private:
     Request next_request() {
         auto& random = world_.random;
         if (!made_.empty() && random.chance(0.3)) return random.pick(made_);
-        const auto name = fmt::format("{}/{}", id_, made_.size());
+        const auto name = std::format("{}/{}", id_, made_.size());
         Request request{!made_.empty() && random.chance(0.2) ? random.pick(made_).key : name,
                         static_cast<Timestamp>(random.below(1000))};
         for (auto count = 1 + random.below(3); count > 0; --count)
-            request.payloads.push_back(fmt::format("{}/{}", name, count));
+            request.payloads.push_back(std::format("{}/{}", name, count));
         return made_.emplace_back(std::move(request));
     }
 
@@ -69,7 +69,7 @@ private:
         lines_.push_back(line);
         if (payloads.size() == 1) {
             return client_network_.send(line, Blob::copy(payloads.front()),
-                                        Blob::copy(fmt::format("key={} time={}", key, time)));
+                                        Blob::copy(std::format("key={} time={}", key, time)));
         }
         const auto push = [&](std::uint64_t number) {
             return Blob::of(encode_keyed_push(id_, number, {"", key, 0, payloads.front()}, messages));
@@ -103,7 +103,7 @@ private:
     }
     bool refused(RejectCode code) {
         if (!is_final(code)) return false;
-        if (code != RejectCode::conflict) throw Violation{fmt::format("a keyed request got {}", name_of(code))};
+        if (code != RejectCode::conflict) throw Violation{std::format("a keyed request got {}", name_of(code))};
         judge_.key_conflicted(request_->key, request_->payloads.front());
         return true;
     }

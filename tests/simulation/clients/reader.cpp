@@ -1,6 +1,6 @@
 #include "tests/simulation/clients/reader.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "features/reading/folder_reader.hpp"
 
@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 Reader::Reader(Cluster& cluster, std::size_t number)
     : cluster_{cluster},
       world_{cluster.world},
-      name_{fmt::format("reader {}", number)},
+      name_{std::format("reader {}", number)},
       is_named_{number == 0 && cluster.world.plan.has_named_reader} {}
 
 void Reader::start() {
@@ -36,7 +36,7 @@ std::optional<Cursor> Reader::commit_cursor(FolderReader& folder, std::optional<
     cluster_.kernel.check_alive();
     if (committed) return committed->cursor;
     if (program_->met_error || program_->met_full_disk) cluster_.kernel.exit(committed.error().text);
-    throw Violation{fmt::format("S6: the name of {} is refused without a cause: {}", name_, committed.error().text)};
+    throw Violation{std::format("S6: the name of {} is refused without a cause: {}", name_, committed.error().text)};
 }
 
 void Reader::take_cursor(FolderReader& folder) {
@@ -93,7 +93,7 @@ Reader::Outcome Reader::read_some(Station& station, FolderReader& folder) {
 }
 
 void Reader::told(const ReadError& error, Before before, bool is_disturbed) {
-    world_.tell([&] { return fmt::format("{} is told {}: {}", name_, name_of(error.fault), error.text); });
+    world_.tell([&] { return std::format("{} is told {}: {}", name_, name_of(error.fault), error.text); });
     if (program_->met_error) cluster_.kernel.exit("its disk has failed");
     if (is_disturbed) return;
     const auto& judge = cluster_.judge;
@@ -113,7 +113,7 @@ void Reader::told(const ReadError& error, Before before, bool is_disturbed) {
         world_.strike(Fault::reader_told_restored);
         cursor_ = {};
     } else {
-        throw Violation{fmt::format("S6: {} is refused without a cause: {}", name_, error.text)};
+        throw Violation{std::format("S6: {} is refused without a cause: {}", name_, error.text)};
     }
 }
 
@@ -127,7 +127,7 @@ bool Reader::done() const {
 }
 
 std::string Reader::describe() const {
-    return fmt::format("{}: at {} of {}", name_, cursor_.sequence.value, cluster_.judge.last_sequence().value);
+    return std::format("{}: at {} of {}", name_, cursor_.sequence.value, cluster_.judge.last_sequence().value);
 }
 
 }  // namespace anel::simulation

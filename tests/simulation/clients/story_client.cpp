@@ -1,6 +1,6 @@
 #include "tests/simulation/clients/story_client.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 namespace anel::simulation {
 
@@ -11,12 +11,12 @@ void StoryClient::meet(NodeId node) {
     const auto line = std::make_shared<LineNumber>();
     *line = client_network_.open(node, [this, line](const ClientReply& reply) { heard(*line, reply); });
     line_ = *line;
-    world_.tell([&] { return fmt::format("client {} meets node {} on line {}", id_, node_.value, *line_); });
+    world_.tell([&] { return std::format("client {} meets node {} on line {}", id_, node_.value, *line_); });
     HelloRequest hello;
     hello.client_id = id_;
     hello.instance = instance_;
     hello.sent = sent_;
-    world_.tell([&] { return fmt::format("client {} -> hello sent={}", id_, sent_.value); });
+    world_.tell([&] { return std::format("client {} -> hello sent={}", id_, sent_.value); });
     client_network_.send(*line_, Blob::of(encode(hello)));
 }
 
@@ -34,7 +34,7 @@ void StoryClient::push(const std::string& payload, ClientSequence sequence) {
     message.timestamp = time_;
     judge_.pushed(payload, message, node_);
     sent_ = std::max(sent_, sequence);
-    world_.tell([&] { return fmt::format("client {} -> push first={} text=\"{}\"", id_, sequence.value, payload); });
+    world_.tell([&] { return std::format("client {} -> push first={} text=\"{}\"", id_, sequence.value, payload); });
     client_network_.send(*line_, Blob::of(encode_push(id_, instance_, sequence, {{time_, payload}})));
 }
 
@@ -44,7 +44,7 @@ void StoryClient::heard(LineNumber line, const ClientReply& reply) {
 }
 
 void StoryClient::on(const Welcome& welcome) {
-    world_.tell([&] { return fmt::format("client {} <- welcome last={}", id_, welcome.last.value); });
+    world_.tell([&] { return std::format("client {} <- welcome last={}", id_, welcome.last.value); });
     while (acked_ < welcome.last && !unacked_.empty()) {
         unacked_.pop_front();
         acked_ = acked_.next();
@@ -56,7 +56,7 @@ void StoryClient::on(const Welcome& welcome) {
 
 void StoryClient::on(const Ack& ack) {
     world_.tell([&] {
-        return fmt::format("client {} <- ack last={} sequence={} round={}", id_, ack.last.value, ack.sequence.value,
+        return std::format("client {} <- ack last={} sequence={} round={}", id_, ack.last.value, ack.sequence.value,
                            ack.round.value);
     });
     while (acked_ < ack.last && !unacked_.empty()) {

@@ -1,9 +1,8 @@
 // The simplest possible client: it sends plain text without a session, usually one message at a time.
 #pragma once
 
-#include <fmt/format.h>
-
 #include <deque>
+#include <format>
 #include <memory>
 #include <optional>
 #include <string>
@@ -30,7 +29,7 @@ public:
     void hurry() { left_ += 1; }
     [[nodiscard]] bool done() const { return left_ == 0 && replies_due_ == 0; }
     [[nodiscard]] std::string describe() const {
-        return fmt::format("text client {} at node {}: {} left, waits for {} replies", id_, node_.value, left_,
+        return std::format("text client {} at node {}: {} left, waits for {} replies", id_, node_.value, left_,
                            replies_due_);
     }
 
@@ -60,7 +59,7 @@ private:
         last_ok_ = {};
         sent_.clear();
         while (sent_.size() < replies_due_) {
-            sent_.push_back(fmt::format("{}/{}{}", id_, ++made_, world_.random.chance(0.2) ? "\n\\\u00e9" : ""));
+            sent_.push_back(std::format("{}/{}{}", id_, ++made_, world_.random.chance(0.2) ? "\n\\\u00e9" : ""));
             judge_.pushed(sent_.back(), {}, node_);
             const bool has_time = !is_pipelined_ && made_ % 3 == 0;
             client_network_.send(*line_, Blob::copy(sent_.back()), Blob::copy(has_time ? "time=500" : ""));
@@ -83,7 +82,7 @@ private:
     void check_ok(Sequence sequence) {
         while (sent_.size() > 1 && !judge_.is_written_at(sent_.front(), sequence)) sent_.pop_front();
         if (sent_.empty() || sequence <= std::exchange(last_ok_, sequence))
-            throw Violation{fmt::format("S4: the texts of {} were stored or acked out of order", id_)};
+            throw Violation{std::format("S4: the texts of {} were stored or acked out of order", id_)};
         judge_.text_acked(sent_.front(), sequence);
         sent_.pop_front();
         if (is_pipelined_) world_.count("pipelined text acks");

@@ -1,5 +1,6 @@
 // Injects random faults during the fault phase, and records their lasting effects so that heal() can undo them.
-#include <fmt/format.h>
+
+#include <format>
 
 #include "tests/simulation/simulation.hpp"
 #include "tests/simulation/system/power_cut.hpp"
@@ -125,7 +126,7 @@ void Simulation::start_second_process() {
 void Simulation::deafen_one() {
     const NodeId node{world_.random.below(hosts_.size())};
     world_.strike(Fault::link_deaf);
-    world_.tell([&] { return fmt::format("no link of node {} stands", node.value); });
+    world_.tell([&] { return std::format("no link of node {} stands", node.value); });
     network_.deafen(node);
     world_.events.after(world_.random.between(10ms, 3000ms), [this] { network_.heal_links(); });
 }
@@ -206,7 +207,7 @@ void Simulation::part() {
         }
     }
     world_.tell([&] {
-        return fmt::format("{} partition: {} nodes here, {} there", one_way ? "one-way" : "full", here.size(),
+        return std::format("{} partition: {} nodes here, {} there", one_way ? "one-way" : "full", here.size(),
                            there.size());
     });
     world_.events.after(world_.random.between(1ms, 2000ms), [this] { network_.heal(); });
@@ -215,7 +216,7 @@ void Simulation::part() {
 void Simulation::fill_disk() {
     auto& station = cluster_.any_station();
     station.is_disk_full = true;
-    world_.tell([&] { return fmt::format("the disk of {} is full", station.path); });
+    world_.tell([&] { return std::format("the disk of {} is full", station.path); });
     world_.events.after(world_.random.between(1ms, 1000ms), [&station] { station.is_disk_full = false; });
 }
 

@@ -1,6 +1,6 @@
 #include "tests/simulation/faults/operator.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "features/backup/backup.hpp"
 #include "features/repair/verify/verify.hpp"
@@ -48,7 +48,7 @@ void Operator::remove_oldest_file() {
         for (const auto& name : {rotated_name(number), temporary_archive_name(number), archive_name(number)}) {
             kernel_.disk.remove(station.data() + "/" + name);
         }
-        world_.tell([&] { return fmt::format("rm removes file {} of {}", number, station.data()); });
+        world_.tell([&] { return std::format("rm removes file {} of {}", number, station.data()); });
     });
 }
 
@@ -69,7 +69,7 @@ void Operator::run_retention(const std::string& name, const std::function<Result
         const auto done = work(station.data());
         kernel_.check_alive();
         if (done || kernel_.self().met_error || kernel_.self().met_full_disk) return;
-        throw Violation{fmt::format("S6: {} fails without a cause: {}", name, done.error().message())};
+        throw Violation{std::format("S6: {} fails without a cause: {}", name, done.error().message())};
     };
     kernel_.spawn(name, station, Program::Role::tool, keep, {});
 }
@@ -113,7 +113,7 @@ void Operator::verify() {
 }
 
 void Operator::back_up() {
-    const auto name = fmt::format("/backup{}", ++copies_);
+    const auto name = std::format("/backup{}", ++copies_);
     const auto make = [this, name](Station& station) {
         const auto target = station.path + name;
         const bool is_shared = !cluster_.has_log();

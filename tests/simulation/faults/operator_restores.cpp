@@ -1,5 +1,6 @@
 // The simulated operator restores backups, migrates ledgers, and applies the fixes that nodes suggest in fatal errors.
-#include <fmt/format.h>
+
+#include <format>
 
 #include "features/backup/migrate.hpp"
 #include "tests/simulation/faults/operator.hpp"
@@ -79,7 +80,7 @@ void Operator::restore_snapshot() {
 }
 
 void Operator::put_machine_back(Station& station) {
-    world_.tell([&] { return fmt::format("{} is put back to its snapshot", station.path); });
+    world_.tell([&] { return std::format("{} is put back to its snapshot", station.path); });
     kernel_.kill_all(station, "its machine is put back");
     if (world_.random.chance(0.5)) ++station.boots;
     kernel_.disk.put(station.data(), snapshot_.at(station.path), Disk::Identities::same);
@@ -91,7 +92,7 @@ void Operator::put_log_back() {
     if (log_went_back_ || !snapshot_.contains(cluster_.stations.back().path)) return;
     log_went_back_ = true;
     world_.strike(Fault::log_put_back);
-    world_.tell([&] { return fmt::format("the log is put back to {} entries", snapshot_entries_); });
+    world_.tell([&] { return std::format("the log is put back to {} entries", snapshot_entries_); });
     cluster_.log.read_new_entries();
     wake_at_entries_ = cluster_.servers.entries.size();
     cluster_.servers.go_back(snapshot_entries_);

@@ -1,6 +1,6 @@
 #include "tests/simulation/faults/plan.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "tests/simulation/world.hpp"
 
@@ -344,13 +344,13 @@ Plan plan_of_months() {
 
 std::string describe(const Plan& plan) {
     std::string text =
-        fmt::format("{} nodes, {} remain, {}+{} clients, {} messages each, faults for {} ms:", plan.nodes, plan.remain,
+        std::format("{} nodes, {} remain, {}+{} clients, {} messages each, faults for {} ms:", plan.nodes, plan.remain,
                     plan.clients, plan.text_clients, plan.messages_each, plan.fault_phase.count() / 1000);
     const auto mean = [&](std::string_view name, Duration value) {
-        if (value.count() > 0) text += fmt::format(" {}~{}ms", name, value.count() / 1000);
+        if (value.count() > 0) text += std::format(" {}~{}ms", name, value.count() / 1000);
     };
     const auto part = [&](std::string_view name, double value) {
-        if (value > 0) text += fmt::format(" {}={}", name, value);
+        if (value > 0) text += std::format(" {}={}", name, value);
     };
     mean("slow_sync", plan.slow_sync);
     mean("crash", plan.crash_mean);
@@ -410,17 +410,17 @@ std::string describe(const Plan& plan) {
     part("client_slow", plan.client_slow);
     part("bye", plan.bye);
     part("hello_sleeps", plan.hello_sleeps);
-    if (plan.line_bits_per_second > 0) text += fmt::format(" lines={}kbit/s", plan.line_bits_per_second / 1000);
+    if (plan.line_bits_per_second > 0) text += std::format(" lines={}kbit/s", plan.line_bits_per_second / 1000);
     if (plan.has_named_reader) text += " named_reader";
-    if (plan.wrong_clock_us != 0) text += fmt::format(" clock_ahead={}h", plan.wrong_clock_us / (day_us / 24));
+    if (plan.wrong_clock_us != 0) text += std::format(" clock_ahead={}h", plan.wrong_clock_us / (day_us / 24));
     if (plan.settings_differ) text += " settings_differ";
     if (plan.config.rotation.bytes == 1) text += " many_files";
     if (plan.rival) text += " rival";
     if (plan.hostile_client) text += " vandal";
     if (plan.config.remote_ledger) text += " remote_ledger";
-    if (plan.config.sessions < 100) text += fmt::format(" sessions<={}", plan.config.sessions);
+    if (plan.config.sessions < 100) text += std::format(" sessions<={}", plan.config.sessions);
     if (const auto& keys = plan.config.idempotency; keys.keys_min < 100)
-        text += fmt::format(" idempotency_keys={}..{}", keys.keys_min, keys.keys_max);
+        text += std::format(" idempotency_keys={}..{}", keys.keys_min, keys.keys_max);
     return text;
 }
 

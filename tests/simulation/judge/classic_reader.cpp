@@ -1,8 +1,7 @@
 #include "tests/simulation/judge/classic_reader.hpp"
 
-#include <fmt/format.h>
-
 #include <charconv>
+#include <format>
 
 #include "tests/simulation/world.hpp"
 
@@ -11,7 +10,7 @@ namespace anel::simulation {
 namespace {
 
 [[noreturn]] void format_error(std::string_view why, std::string_view line) {
-    throw Violation{fmt::format("output format: {}: '{}'", why, line)};
+    throw Violation{std::format("output format: {}: '{}'", why, line)};
 }
 
 std::string_view take_line(std::string_view& text) {

@@ -1,8 +1,7 @@
 #include "tests/simulation/judge/folder_watch.hpp"
 
-#include <fmt/format.h>
-
 #include <cstdlib>
+#include <format>
 #include <utility>
 
 namespace anel::simulation {
@@ -101,10 +100,10 @@ void FolderWatch::pruned(std::uint64_t number) {
     for (const auto& [name, file] : disk_.find(data_)->names) {
         const auto of = name == "output.txt" ? newest_file() : number_of_rotated(name);
         sizes[of].text = std::max<std::uint64_t>(sizes[of].text, file->bytes.size());
-        if (const auto index = find(fmt::format(".anel/index/{}", of))) sizes[of].index = index->bytes.size();
+        if (const auto index = find(std::format(".anel/index/{}", of))) sizes[of].index = index->bytes.size();
     }
     const auto settings = find(".anel/settings");
-    if (!settings) throw Violation{fmt::format("S2: {} has lost its settings", data_)};
+    if (!settings) throw Violation{std::format("S2: {} has lost its settings", data_)};
     judge_.check_pruned(number, {number_at(settings->bytes, 40), number_at(settings->bytes, 48)}, sizes);
     judge_.removed(number);
 }
@@ -128,15 +127,15 @@ void FolderWatch::decided(const Program& program, const SharedFile& segment, std
     const auto head = *read_segment_head(segment->bytes);
     if (segment != newest_segment()) {
         throw Violation{
-            fmt::format("S1: {} decides in segment {}, which is not the newest", program.name, head.number)};
+            std::format("S1: {} decides in segment {}, which is not the newest", program.name, head.number)};
     }
     // A replica may rewrite a record that its disk lost. If the following record survived, it becomes valid again too.
     if (is_replica_ ? slot > slots_ : slot != slots_) {
-        throw Violation{fmt::format("S1: {} decides slot {} of segment {}, which is not the next one or has no record",
+        throw Violation{std::format("S1: {} decides slot {} of segment {}, which is not the next one or has no record",
                                     program.name, slot, head.number)};
     }
     is_in_use_ = is_recovered_ = true;
-    world_.tell([&] { return fmt::format("{} -> write_output round={}", program.name, last_round_.value); });
+    world_.tell([&] { return std::format("{} -> write_output round={}", program.name, last_round_.value); });
 }
 
 void FolderWatch::take_records(const std::string& process, std::uint64_t last) {
@@ -161,7 +160,7 @@ bool FolderWatch::take_record(const std::string& process, std::string_view bytes
     const auto output = find("output.txt");
     if (bases_.try_emplace(output->identity, head.file_base).first->second != head.file_base) {
         throw Violation{
-            fmt::format("S5: a round for file {} was decided while output.txt is a different file", head.file)};
+            std::format("S5: a round for file {} was decided while output.txt is a different file", head.file)};
     }
     ++slots_;
     records_end_ += round->length;
@@ -173,7 +172,7 @@ bool FolderWatch::take_record(const std::string& process, std::string_view bytes
     }
     if (round->offset < std::exchange(seen_end_, 0)) {
         throw Violation{
-            fmt::format("S5: round {} overwrites text that a lost round left in the output", last_round_.value)};
+            std::format("S5: round {} overwrites text that a lost round left in the output", last_round_.value)};
     }
     unsynced_.push_back({last_round_, segment_, find(".anel/journal"), std::to_string(head.number),
                          records_end_ - round->length, head.life});
@@ -239,25 +238,25 @@ void FolderWatch::reread(Judge::Cause cause) {
 void FolderWatch::check_end() const {
     const auto base_of = [&](std::uint64_t file) -> std::uint64_t {
         if (file == 1) return 0;
-        const auto chunk = find(fmt::format(".anel/manifest.{}", file - (file - 2) % 32));
-        if (!chunk) throw Violation{fmt::format("S2: {} has file {}, but no manifest entry for it", data_, file)};
+        const auto chunk = find(std::format(".anel/manifest.{}", file - (file - 2) % 32));
+        if (!chunk) throw Violation{std::format("S2: {} has file {}, but no manifest entry for it", data_, file)};
         return number_at(chunk->bytes, (file - 2) % 32 * 128 + 16);
     };
     const auto newest = newest_file();
     for (std::uint64_t number = 1; number <= newest; ++number) {
-        const auto name = number == newest ? "output.txt" : fmt::format("output.{:06}.txt", number);
+        const auto name = number == newest ? "output.txt" : std::format("output.{:06}.txt", number);
         const auto file = find(name);
         const auto archive = find(name + ".zst");
         if (!file && !archive && number < newest && judge_.was_removed(number)) continue;
         if (!file && !archive)
-            throw Violation{fmt::format("S2: {}/{} is missing, although it was never deleted", data_, name)};
+            throw Violation{std::format("S2: {}/{} is missing, although it was never deleted", data_, name)};
         auto text = file ? file->bytes : decompressed(archive->bytes, base_of(number + 1) - base_of(number));
         // Foreign text that has come during a rotation stays behind the file's last round.
         if (number < newest) text.erase(size_without_foreign_text(text));
         judge_.check_text(base_of(number), text);
         const auto end = base_of(number) + text.size();
         if (number == newest ? end < judge_.output_bytes() : end != base_of(number + 1)) {
-            throw Violation{fmt::format("S2: {}/{} has the wrong size ({} bytes)", data_, name, text.size())};
+            throw Violation{std::format("S2: {}/{} has the wrong size ({} bytes)", data_, name, text.size())};
         }
     }
 }

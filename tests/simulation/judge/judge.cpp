@@ -1,7 +1,7 @@
 // Checks the replies that clients receive, and the messages that nodes send.
 #include "tests/simulation/judge/judge.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 namespace anel::simulation {
 
@@ -19,7 +19,7 @@ void Judge::pushed(const std::string& payload, const PushedMessage& message, Nod
 const PushedMessage& Judge::known(const std::string& payload) const {
     const auto at = pushed_.find(payload);
     if (at == pushed_.end())
-        throw Violation{fmt::format("S5: '{}' is in the ledger, but no client pushed it", payload)};
+        throw Violation{std::format("S5: '{}' is in the ledger, but no client pushed it", payload)};
     // A restore may return the session to an earlier instance, whose pushes are still queued at a node.
     const auto session = sessions_.find(at->second.client_id);
     if (!was_restored() || session == sessions_.end() || session->second.instance == at->second.instance) {
@@ -31,10 +31,10 @@ const PushedMessage& Judge::known(const std::string& payload) const {
 
 void Judge::acked(const std::string& payload) {
     const auto at = written_.find(payload);
-    if (at == written_.end()) throw Violation{fmt::format("S2: '{}' was acked, but is not in the ledger", payload)};
+    if (at == written_.end()) throw Violation{std::format("S2: '{}' was acked, but is not in the ledger", payload)};
     if (at->second.round > durable_) {
         throw Violation{
-            fmt::format("S6: '{}' was acked, but its round {} is not durable", payload, at->second.round.value)};
+            std::format("S6: '{}' was acked, but its round {} is not durable", payload, at->second.round.value)};
     }
     world_.count("acked messages");
     acked_.insert(payload);
@@ -42,10 +42,10 @@ void Judge::acked(const std::string& payload) {
 
 void Judge::acked_as(const std::string& payload, const Ack& ack) const {
     const auto at = written_.find(payload);
-    if (at == written_.end()) throw Violation{fmt::format("S2: '{}' was acked, but is not in the ledger", payload)};
+    if (at == written_.end()) throw Violation{std::format("S2: '{}' was acked, but is not in the ledger", payload)};
     if (at->second.sequence == ack.sequence && at->second.round == ack.round) return;
     throw Violation{
-        fmt::format("the ack for '{}' reports sequence {} in round {}, but the ledger has sequence {} in round {}",
+        std::format("the ack for '{}' reports sequence {} in round {}, but the ledger has sequence {} in round {}",
                     payload, ack.sequence.value, ack.round.value, at->second.sequence.value, at->second.round.value)};
 }
 
@@ -54,10 +54,10 @@ void Judge::text_acked(const std::string& payload, Sequence sequence) {
     Round round;
     const auto* message = at(sequence, round);
     if (message == nullptr || message->payload != payload) {
-        throw Violation{fmt::format("the OK for '{}' reports sequence {}, but the ledger has {}", payload,
+        throw Violation{std::format("the OK for '{}' reports sequence {}, but the ledger has {}", payload,
                                     sequence.value, written_.at(payload).sequence.value)};
     }
-    if (round > durable_) throw Violation{fmt::format("S6: this copy of '{}' was acked, but is not durable", payload)};
+    if (round > durable_) throw Violation{std::format("S6: this copy of '{}' was acked, but is not durable", payload)};
     acked_at_[sequence] = payload;
 }
 
@@ -75,7 +75,7 @@ void Judge::key_conflicted(const std::string& key, const std::string& request) {
     const auto& written = requests_of_key_[key];
     const auto other = std::ranges::find_if(written, [&](const std::string& each) { return each != request; });
     if (other == written.end())
-        throw Violation{fmt::format("S6: '{}' was refused, but no other request has used its key", request)};
+        throw Violation{std::format("S6: '{}' was refused, but no other request has used its key", request)};
     acked(*other);
     world_.count("key conflicts");
 }
@@ -84,7 +84,7 @@ void Judge::check_refusal(const std::string& payload) const {
     const auto refusal = refused_.find(payload);
     if (refusal == refused_.end() || !written_.contains(payload)) return;
     throw Violation{
-        fmt::format("S6: '{}' was rejected with {}, but is in the ledger", payload, name_of(refusal->second))};
+        std::format("S6: '{}' was rejected with {}, but is in the ledger", payload, name_of(refusal->second))};
 }
 
 void Judge::bye_confirmed(const std::string& client_id, Instance instance) const {
@@ -92,7 +92,7 @@ void Judge::bye_confirmed(const std::string& client_id, Instance instance) const
     // instance can recreate it.
     const auto at = retired_.find({client_id, instance});
     if (at != retired_.end() && at->second <= durable_) return;
-    throw Violation{fmt::format("S6: the bye of client {} was confirmed before it was durable", client_id)};
+    throw Violation{std::format("S6: the bye of client {} was confirmed before it was durable", client_id)};
 }
 
 // --- nodes ---------------------------------------------------------------------------------------
@@ -121,7 +121,7 @@ void Judge::check_runs(NodeId node, const Ack& ack) const {
             const auto* message = at(sequence, round);
             const auto* pushed = message ? &known(message->payload) : nullptr;
             if (!pushed || pushed->client_id != ack.client_id || pushed->sequence != client_sequence) {
-                throw Violation{fmt::format("node {} sent client {} the wrong sequence {} for its message {}",
+                throw Violation{std::format("node {} sent client {} the wrong sequence {} for its message {}",
                                             node.value, ack.client_id, sequence.value, client_sequence.value)};
             }
             world_.count("sequences told");
@@ -134,15 +134,15 @@ void Judge::replied(NodeId node, const ClientReply& reply) const {
         Round round;
         const auto* message = at(sequence, round);
         if (!message) {
-            throw Violation{fmt::format("S2: node {} acked sequence {} to '{}', but it is not in the ledger",
+            throw Violation{std::format("S2: node {} acked sequence {} to '{}', but it is not in the ledger",
                                         node.value, sequence.value, client)};
         }
         if (claimed_round && *claimed_round != round) {
-            throw Violation{fmt::format("node {} acked sequence {} in round {}, but it is in round {}", node.value,
+            throw Violation{std::format("node {} acked sequence {} in round {}, but it is in round {}", node.value,
                                         sequence.value, claimed_round->value, round.value)};
         }
         if (round > durable_) {
-            throw Violation{fmt::format("S6: node {} acked round {}, but the last durable round is {}", node.value,
+            throw Violation{std::format("S6: node {} acked round {}, but the last durable round is {}", node.value,
                                         round.value, durable_.value)};
         }
         reported_durable_ = std::max(reported_durable_, round);
@@ -152,7 +152,7 @@ void Judge::replied(NodeId node, const ClientReply& reply) const {
         const auto* message = check(ack->client_id, ack->sequence, &ack->round);
         const auto& pushed = known(message->payload);
         if (pushed.client_id != ack->client_id || pushed.sequence != ack->last) {
-            throw Violation{fmt::format("node {} acked message {} of {} as sequence {}, which is message {} of {}",
+            throw Violation{std::format("node {} acked message {} of {} as sequence {}, which is message {} of {}",
                                         node.value, ack->last.value, ack->client_id, ack->sequence.value,
                                         pushed.sequence.value, pushed.client_id)};
         }
@@ -165,7 +165,7 @@ void Judge::replied(NodeId node, const ClientReply& reply) const {
         check(keyed->client_id, keyed->first, &keyed->round);
         for (const auto& other : keyed->others) check(keyed->client_id, other.first, &keyed->round);
     } else if (const auto* reject = std::get_if<Reject>(&reply)) {
-        world_.count(fmt::format("reject {}", name_of(reject->code)));
+        world_.count(std::format("reject {}", name_of(reject->code)));
     } else if (std::holds_alternative<Busy>(reply)) {
         world_.count("busy");
     }
@@ -174,14 +174,14 @@ void Judge::replied(NodeId node, const ClientReply& reply) const {
 void Judge::token_sent(Process process, const Token& token) {
     const auto [at, fresh] = hops_.try_emplace({token.epoch, token.hop}, process);
     if (!fresh && at->second != process) {
-        throw Violation{fmt::format("S1: two tokens: hop {} of epoch {} was sent by node {} and by node {}",
+        throw Violation{std::format("S1: two tokens: hop {} of epoch {} was sent by node {} and by node {}",
                                     token.hop.value, token.epoch.value, at->second.value, process.value)};
     }
 }
 
 void Judge::reported_durable(NodeId node, Round round) const {
     if (round > durable_) {
-        throw Violation{fmt::format("S6: node {} reported round {} as durable, but the last durable round is {}",
+        throw Violation{std::format("S6: node {} reported round {} as durable, but the last durable round is {}",
                                     node.value, round.value, durable_.value)};
     }
     reported_durable_ = std::max(reported_durable_, round);
@@ -191,7 +191,7 @@ void Judge::granted(NodeId node, const Grant& grant) {
     // A frozen candidate may learn of its grant after later epochs have begun. Grants can therefore appear out of
     // order, so only check that no epoch is granted twice.
     if (!granted_.insert(grant.epoch).second) {
-        throw Violation{fmt::format("S1: node {} was granted epoch {}, which had already been granted", node.value,
+        throw Violation{std::format("S1: node {} was granted epoch {}, which had already been granted", node.value,
                                     grant.epoch.value)};
     }
 }
@@ -211,13 +211,13 @@ void Judge::snapshot_taken(NodeId node, const Snapshot& snapshot) const {
         std::min(keys.size(), std::max(world_.plan.config.idempotency.keys_min, snapshot.keys.size()));
     keys.erase(keys.begin(), keys.end() - static_cast<std::ptrdiff_t>(remembered));
     if (keys != snapshot.keys.to_vector()) {
-        throw Violation{fmt::format("node {}'s snapshot of round {} has other keys than the ledger", node.value,
+        throw Violation{std::format("node {}'s snapshot of round {} has other keys than the ledger", node.value,
                                     snapshot.round.value)};
     }
     const Sessions taken{snapshot.sessions.begin(), snapshot.sessions.end()};
     if (snapshot.round.value > newest_round() || taken != sessions || sequence != snapshot.sequence) {
         throw Violation{
-            fmt::format("node {}'s snapshot of round {} does not match the ledger ({} sessions, expected {})",
+            std::format("node {}'s snapshot of round {} does not match the ledger ({} sessions, expected {})",
                         node.value, snapshot.round.value, taken.size(), sessions.size())};
     }
 }

@@ -1,5 +1,6 @@
 // Tracks the ledger's history as rounds are decided, and as power cuts or the operator roll them back.
-#include <fmt/format.h>
+
+#include <format>
 
 #include "tests/simulation/judge/judge.hpp"
 
@@ -86,7 +87,7 @@ void Judge::recovered(std::uint64_t base_hash, std::vector<StoredRound> rounds, 
     }
     if (cause == Cause::power_cut) {
         if (!has(durable_hash)) {
-            throw Violation{fmt::format("S2: only {} rounds survived a power cut, but {} were durable", rounds_.size(),
+            throw Violation{std::format("S2: only {} rounds survived a power cut, but {} were durable", rounds_.size(),
                                         reported_durable_.value)};
         }
         check_acked_written();
@@ -107,7 +108,7 @@ void Judge::rounds_discarded(std::uint64_t last_hash) {
     rebuild_up_to(last_hash);
     if (newest() < durable_) {
         throw Violation{
-            fmt::format("S2: a grant kept only {} rounds, but {} were durable", newest().value, durable_.value)};
+            std::format("S2: a grant kept only {} rounds, but {} were durable", newest().value, durable_.value)};
     }
     check_acked_written();
 }
@@ -120,7 +121,7 @@ void Judge::migrated() {
 
 void Judge::copied(const std::string& process, const StoredRound& round) const {
     if (all_rounds_.contains(round.hash)) return;
-    throw Violation{fmt::format("S7: {} copied round {} to its folder, but the log never contained it", process,
+    throw Violation{std::format("S7: {} copied round {} to its folder, but the log never contained it", process,
                                 round.record.round.value)};
 }
 
@@ -131,19 +132,19 @@ void Judge::check_text(std::uint64_t offset, std::string_view text) const {
         const bool is_of_round = at < wanted.size() && wanted[at] != '\0';
         if (is_of_round ? text[at] == wanted[at] : text[at] == ' ' || text[at] == '\n') continue;
         throw Violation{
-            fmt::format("S5: byte {} of the output is {}", offset + at,
+            std::format("S5: byte {} of the output is {}", offset + at,
                         is_of_round ? "different from its round's text" : "outside any round, but not blank")};
     }
 }
 
 void Judge::check_acked_written() const {
     for (const auto& payload : acked_) {
-        if (!written_.contains(payload)) throw Violation{fmt::format("S2: the acked message '{}' was lost", payload)};
+        if (!written_.contains(payload)) throw Violation{std::format("S2: the acked message '{}' was lost", payload)};
     }
     for (const auto& [sequence, payload] : acked_at_) {
         Round round;
         if (const auto* message = at(sequence, round); message == nullptr || message->payload != payload)
-            throw Violation{fmt::format("S2: the acked copy of '{}' at sequence {} was lost", payload, sequence.value)};
+            throw Violation{std::format("S2: the acked copy of '{}' at sequence {} was lost", payload, sequence.value)};
     }
 }
 
@@ -171,7 +172,7 @@ void Judge::forget_below(Round round) {
 void Judge::check_read_round(const std::string& reader, const Cursor& before, const RoundText& given,
                              bool must_be_durable) const {
     const auto fail = [&](std::string_view promise, std::string_view what) {
-        throw Violation{fmt::format("{}: {} had read up to sequence {}, and received round {} starting at {}: {}",
+        throw Violation{std::format("{}: {} had read up to sequence {}, and received round {} starting at {}: {}",
                                     promise, reader, before.sequence.value, given.round.value, given.first.value,
                                     what)};
     };

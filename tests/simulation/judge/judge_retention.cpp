@@ -1,7 +1,7 @@
 // Checks that retention deletes only files that exceed the folder's limits. Ages are measured by the simulation's
 // clock.
-#include <fmt/format.h>
 
+#include <format>
 #include <set>
 
 #include "tests/simulation/judge/judge.hpp"
@@ -47,7 +47,7 @@ void Judge::check_pruned(std::uint64_t file, StoredLimits limits, const std::map
     const auto age_us = world_.true_wall_us() - last_written_us.value_or(0);
     if (limits.days != 0 && age_us + clock_wrong_from_us >= days * day_us) return world_.count("files pruned by age");
     throw Violation{
-        fmt::format("S2: file {} was deleted after {} hours, with {} bytes in it and newer files, but the folder "
+        std::format("S2: file {} was deleted after {} hours, with {} bytes in it and newer files, but the folder "
                     "retains {} days and {} bytes",
                     file, age_us / (day_us / 24), bytes, limits.days, limits.bytes)};
 }

@@ -1,7 +1,7 @@
 // Checks each decided round: its numbering, its messages and their order, and its session changes.
-#include <fmt/format.h>
 
 #include <algorithm>
+#include <format>
 #include <tuple>
 
 #include "tests/simulation/judge/judge.hpp"
@@ -26,7 +26,7 @@ void Judge::check_round(const DecidedRound& round) const {
 void Judge::check_numbers(const DecidedRound& round) const {
     const auto& made = round.record;
     const auto fail = [&](std::string_view what) {
-        throw Violation{fmt::format("S4: round {}: {}", made.round.value, what)};
+        throw Violation{std::format("S4: round {}: {}", made.round.value, what)};
     };
     if (made.round.value != newest_round() + 1) fail("its number is out of sequence");
     if (round.previous_hash != newest_hash()) fail("it is not chained to the previous round");
@@ -39,7 +39,7 @@ void Judge::check_numbers(const DecidedRound& round) const {
         end = last.offset + last.record.text.size();
         wall_us = last.record.wall_us;
     }
-    if (made.first.value != first) fail(fmt::format("its first sequence is {}, not {}", made.first.value, first));
+    if (made.first.value != first) fail(std::format("its first sequence is {}, not {}", made.first.value, first));
     if (made.wall_us < wall_us && wall_us - made.wall_us <= clock_wrong_from_us)
         fail("its timestamp is earlier than the previous round's");
     if (round.offset < end) fail("its text overlaps the previous round");
@@ -74,7 +74,7 @@ void Judge::check_file(const DecidedRound& round) const {
     // The holder's replica may already have rotated its output, for a round that the log lost in a rollback.
     const bool is_first_after_restore = restored_to_ && text->record.round <= *restored_to_;
     if (round.file == text->file && !(world_.plan.config.remote_ledger && is_first_after_restore)) {
-        throw Violation{fmt::format("round {} does not rotate file {}", record.round.value, round.file)};
+        throw Violation{std::format("round {} does not rotate file {}", record.round.value, round.file)};
     }
     if (text == &rounds_.back()) world_.count(asked ? "files ended on request" : "files ended with their period");
 }
@@ -85,13 +85,13 @@ void Judge::check_last_period() const {
     if (plan.config.rotation.seconds != 1 || plan.wall_jump > 0 || plan.wall_jump_mean > Duration{0}) return;
     const auto* text = last_with_text();
     if (text && text->file == rounds_.back().file) {
-        throw Violation{fmt::format("liveness: file {} was not rotated at the end of its period", text->file)};
+        throw Violation{std::format("liveness: file {} was not rotated at the end of its period", text->file)};
     }
 }
 
 void Judge::check_messages(const DecidedRound& round) const {
     if (round.messages.size() != round.record.count) {
-        throw Violation{fmt::format("S4: round {} has {} messages, but its count is {}", round.record.round.value,
+        throw Violation{std::format("S4: round {} has {} messages, but its count is {}", round.record.round.value,
                                     round.messages.size(), round.record.count)};
     }
     std::set<std::string_view> here;
@@ -100,20 +100,20 @@ void Judge::check_messages(const DecidedRound& round) const {
         const auto& pushed = known(message.payload);
         // check_keys() judges the repeats of a message that has an idempotency key.
         if (!here.insert(message.payload).second || (pushed.key.empty() && written_.contains(message.payload))) {
-            throw Violation{fmt::format("S3: '{}' was written a second time in round {}", message.payload,
+            throw Violation{std::format("S3: '{}' was written a second time in round {}", message.payload,
                                         round.record.round.value)};
         }
         if (!pushed.nodes.contains(message.node)) {
-            throw Violation{fmt::format("S5: '{}' was never sent to node {}", message.payload, message.node.value)};
+            throw Violation{std::format("S5: '{}' was never sent to node {}", message.payload, message.node.value)};
         }
         if (pushed.client_id.empty()) continue;
         const auto session = sessions_.find(pushed.client_id);
         if (session == sessions_.end() || session->second.instance != pushed.instance) {
-            throw Violation{fmt::format("S3: '{}' was written, but its instance has no session", message.payload)};
+            throw Violation{std::format("S3: '{}' was written, but its instance has no session", message.payload)};
         }
         const auto& before = last.try_emplace(pushed.client_id, session->second.last).first->second;
         if (pushed.sequence != before.next()) {
-            throw Violation{fmt::format("S4: '{}' follows client sequence {}", message.payload, before.value)};
+            throw Violation{std::format("S4: '{}' follows client sequence {}", message.payload, before.value)};
         }
         last[pushed.client_id] = pushed.sequence;
     }
@@ -137,11 +137,11 @@ void Judge::check_keys(const DecidedRound& round) const {
         if (pushed.key.empty()) continue;
         if (message.payload != pushed.request) {
             if (pushed.request == request) continue;
-            throw Violation{fmt::format("S3: '{}' was written without the start of its request", message.payload)};
+            throw Violation{std::format("S3: '{}' was written without the start of its request", message.payload)};
         }
         request = pushed.request;
         if (!taken.insert(pushed.key).second)
-            throw Violation{fmt::format("S3: '{}' was written, although its key '{}' is taken", request, pushed.key)};
+            throw Violation{std::format("S3: '{}' was written, although its key '{}' is taken", request, pushed.key)};
         if (++young > limits.keys_max)
             throw Violation{"more idempotency keys than the maximum were stored in one window"};
         if (taken.size() < stored_keys_.size()) world_.strike(Fault::key_evicted);
@@ -167,7 +167,7 @@ void Judge::check_order(const DecidedRound& round) const {
         keys.emplace_back(highest.first, highest.second, pushed.client_id, pushed.sequence.value);
     }
     if (!std::is_sorted(keys.begin(), keys.end())) {
-        throw Violation{fmt::format("S4: the messages in round {} are not sorted correctly", round.record.round.value)};
+        throw Violation{std::format("S4: the messages in round {} are not sorted correctly", round.record.round.value)};
     }
 }
 
@@ -182,7 +182,7 @@ void Judge::check_end_of_session(const DecidedRound& round, const std::string& c
     const auto idle_us = round.record.wall_us - session.wall_us;
     const auto allowed_us = is_ephemeral(session.instance) ? config.session_busy_us : config.session_idle_us;
     if (with_new > config.sessions && idle_us >= allowed_us) return;
-    throw Violation{fmt::format("S3: round {} evicted the session of {} ({} sessions, idle for {} us)",
+    throw Violation{std::format("S3: round {} evicted the session of {} ({} sessions, idle for {} us)",
                                 round.record.round.value, client_id, with_new, idle_us)};
 }
 
@@ -199,7 +199,7 @@ void Judge::check_runs(const DecidedRound& round) const {
                     continue;
                 }
                 throw Violation{
-                    fmt::format("round {}: the runs of client {} are wrong", record.round.value, change.client_id)};
+                    std::format("round {}: the runs of client {} are wrong", record.round.value, change.client_id)};
             }
         }
     }
@@ -209,11 +209,11 @@ void Judge::check_runs(const DecidedRound& round) const {
         };
         for (auto sequence = key.first.value; sequence < key.first.value + key.count; ++sequence) {
             if (pushed(sequence).request != pushed(key.first.value).request || !covered.insert(sequence).second)
-                throw Violation{fmt::format("round {}: a key covers messages of another request", record.round.value)};
+                throw Violation{std::format("round {}: a key covers messages of another request", record.round.value)};
         }
     }
     if (covered.size() != record.count) {
-        throw Violation{fmt::format("round {} has {} messages, but its runs cover {}", record.round.value, record.count,
+        throw Violation{std::format("round {} has {} messages, but its runs cover {}", record.round.value, record.count,
                                     covered.size())};
     }
 }
@@ -228,7 +228,7 @@ void Judge::apply(const RoundRecord& record, Sessions& sessions) {
 void Judge::check_changes(const DecidedRound& round) const {
     const auto& record = round.record;
     const auto fail = [&](const std::string& id, std::string_view what) {
-        throw Violation{fmt::format("round {}: session of {}: {}", record.round.value, id, what)};
+        throw Violation{std::format("round {}: session of {}: {}", record.round.value, id, what)};
     };
     std::map<std::string, std::pair<ClientSequence, Sequence>> last;
     for (std::size_t index = 0; index < round.messages.size(); ++index) {
@@ -259,7 +259,7 @@ void Judge::check_changes(const DecidedRound& round) const {
         const auto wrote = last.find(id);
         if (wrote != last.end()) {
             if (now.last != wrote->second.first || now.sequence != wrote->second.second) {
-                fail(id, fmt::format("it records message {} at sequence {}, but message {} was written at {}",
+                fail(id, std::format("it records message {} at sequence {}, but message {} was written at {}",
                                      now.last.value, now.sequence.value, wrote->second.first.value,
                                      wrote->second.second.value));
             }

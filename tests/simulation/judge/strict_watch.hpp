@@ -1,7 +1,7 @@
 // Checks the guarantees of strict mode, by observing each node's inputs and actions.
 #pragma once
 
-#include <fmt/format.h>
+#include <format>
 
 #include "ring/core/node.hpp"
 #include "tests/simulation/judge/classic_reader.hpp"
@@ -45,7 +45,7 @@ public:
 
 private:
     static void require(bool holds, std::string_view otherwise) {
-        if (!holds) throw Violation{fmt::format("a strict node {}", otherwise)};
+        if (!holds) throw Violation{std::format("a strict node {}", otherwise)};
     }
     static void check(const Control& message) {
         if (const auto* wake = std::get_if<Wake>(&message)) require(wake->entries.empty(), "sends messages in a wake");

@@ -1,7 +1,7 @@
 // The simulated kernel's processes, threads and blocking waits.
 #include "tests/simulation/system/kernel.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "common/base/assert.hpp"
 
@@ -106,7 +106,7 @@ void Kernel::freeze(Program& program, Duration length) {
     if (program.is_frozen || program.is_dead) return;
     program.is_frozen = true;
     world_.count("freezes");
-    world_.tell([&] { return fmt::format("{} freezes for {} us", program.name, length.count()); });
+    world_.tell([&] { return std::format("{} freezes for {} us", program.name, length.count()); });
     world_.events.after(length, [this, &program, number = ++program.freezes] {
         if (number == program.freezes) thaw(program);
     });
@@ -114,13 +114,13 @@ void Kernel::freeze(Program& program, Duration length) {
 
 void Kernel::thaw(Program& program) {
     if (program.is_dead || !std::exchange(program.is_frozen, false)) return;
-    world_.tell([&] { return fmt::format("{} goes on", program.name); });
+    world_.tell([&] { return std::format("{} goes on", program.name); });
     for (auto& thread : program.threads) arm(thread);
 }
 
 void Kernel::kill(Program& program, std::string_view why) {
     if (std::exchange(program.is_dead, true)) return;
-    if (!is_shut_down_) world_.tell([&] { return fmt::format("{} dies: {}", program.name, why); });
+    if (!is_shut_down_) world_.tell([&] { return std::format("{} dies: {}", program.name, why); });
     dead_.splice(dead_.end(), living_, std::ranges::find_if(living_, [&](auto& one) { return &one == &program; }));
     // The youngest thread first, so that whoever joins a thread finds that it has ended.
     for (auto number = program.threads.size(); number-- > 0;) {

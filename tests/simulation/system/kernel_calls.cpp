@@ -1,10 +1,10 @@
 // Injects delays and failures into simulated file operations.
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstring>
+#include <format>
 
 #include "tests/simulation/system/kernel.hpp"
 
@@ -23,31 +23,31 @@ bool is_change(const FileCall& call) {
 }
 
 std::string describe_call(const FileCall& call, const std::string& file) {
-    const auto path = call.folder == AT_FDCWD ? std::string{call.name} : fmt::format("{}/{}", file, call.name);
+    const auto path = call.folder == AT_FDCWD ? std::string{call.name} : std::format("{}/{}", file, call.name);
     switch (call.kind) {
         case FileCall::open: return ((call.flags & O_TMPFILE) == O_TMPFILE ? "make a file in " : "open ") + path;
         case FileCall::make_folder: return "mkdir " + path;
-        case FileCall::read: return fmt::format("read {}, {} bytes at {}", file, call.bytes, call.offset);
-        case FileCall::read_from_disk: return fmt::format("read {} from the disk at {}", file, call.offset);
-        case FileCall::drop_cache: return fmt::format("drop the cache of {} from {}", file, call.offset);
+        case FileCall::read: return std::format("read {}, {} bytes at {}", file, call.bytes, call.offset);
+        case FileCall::read_from_disk: return std::format("read {} from the disk at {}", file, call.offset);
+        case FileCall::drop_cache: return std::format("drop the cache of {} from {}", file, call.offset);
         case FileCall::list: return "list " + file;
-        case FileCall::write: return fmt::format("write {}, {} bytes at {}", file, bytes_to_write(call), call.offset);
+        case FileCall::write: return std::format("write {}, {} bytes at {}", file, bytes_to_write(call), call.offset);
         case FileCall::reserve:
-        case FileCall::extend: return fmt::format("reserve {}, {} bytes at {}", file, call.bytes, call.offset);
-        case FileCall::truncate: return fmt::format("truncate {} to {}", file, call.offset);
+        case FileCall::extend: return std::format("reserve {}, {} bytes at {}", file, call.bytes, call.offset);
+        case FileCall::truncate: return std::format("truncate {} to {}", file, call.offset);
         case FileCall::sync: return "sync " + file;
         case FileCall::sync_all: return "sync everything";
-        case FileCall::write_back: return fmt::format("write back {}, {} bytes at {}", file, call.bytes, call.offset);
+        case FileCall::write_back: return std::format("write back {}, {} bytes at {}", file, call.bytes, call.offset);
         case FileCall::link: return "link " + path;
         case FileCall::unlink: return "unlink " + path;
-        case FileCall::rename: return fmt::format("rename {} to {}", call.from, path);
+        case FileCall::rename: return std::format("rename {} to {}", call.from, path);
         case FileCall::lock: return "lock " + file;
         case FileCall::watch: return "watch";
         case FileCall::wake: return "wake the readers";
         case FileCall::map: return "map " + file;
-        case FileCall::load: return fmt::format("load word {} of {}", offset_of_counter(call) / 8, file);
+        case FileCall::load: return std::format("load word {} of {}", offset_of_counter(call) / 8, file);
         case FileCall::exchange:
-            return fmt::format("compare-and-set word {} of {}, now {}", offset_of_counter(call) / 8, file,
+            return std::format("compare-and-set word {} of {}, now {}", offset_of_counter(call) / 8, file,
                                *call.counter);
     }
     return "?";
@@ -185,7 +185,7 @@ int Kernel::status(int fd, const char* name, int flags, unsigned mask, struct st
     if (result == 0) disk.disguise(into);
     const auto describe = [&] {
         const auto file = disk.subject_of({.fd = fd});
-        return fmt::format("stat {}{}{}", file && fd != AT_FDCWD ? file->name : "", *name != 0 && fd >= 0 ? "/" : "",
+        return std::format("stat {}{}{}", file && fd != AT_FDCWD ? file->name : "", *name != 0 && fd >= 0 ? "/" : "",
                            name);
     };
     tell_call(std::cref(describe), result);
@@ -198,7 +198,7 @@ void Kernel::tell_call(const std::function<std::string()>& describe, std::int64_
     world_.trace.mix(static_cast<std::uint64_t>(world_.now().count()) << 16U ^ static_cast<std::uint64_t>(result));
     if (world_.calls_of != program_->name && world_.calls_of != "all") return;
     world_.tell([&] {
-        return fmt::format("{}, thread {}: {} = {}", program_->name, thread_->number, describe(),
+        return std::format("{}, thread {}: {} = {}", program_->name, thread_->number, describe(),
                            result == -1 ? std::strerror(error) : std::to_string(result));
     });
 }

@@ -1,6 +1,6 @@
 #include "tests/simulation/system/servers.hpp"
 
-#include <fmt/format.h>
+#include <format>
 
 namespace anel::simulation {
 
@@ -115,7 +115,7 @@ std::unique_ptr<ReplicatedLog> Servers::connect() { return std::make_unique<Line
 bool Servers::take(const Blob& entry, std::optional<std::uint64_t> after) {
     if (after && *after != entries.size()) return false;
     entries.push_back(entry);
-    world_.tell([&] { return fmt::format("log: entry {}, kind {}", entries.size(), int{entry.text()[1]}); });
+    world_.tell([&] { return std::format("log: entry {}, kind {}", entries.size(), int{entry.text()[1]}); });
     // The judge may object, and must do so outside of the ledger's code. It is first, before any node hears of this.
     world_.events.after(0us, appended);
     kernel_.wake_all(&entries);

@@ -1,11 +1,11 @@
 #include "tests/support/fail_points/fail_points.hpp"
 
-#include <fmt/format.h>
 #include <signal.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <charconv>
+#include <format>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -90,7 +90,7 @@ Result<void> arm(std::string_view text) {
         const auto action = equals == std::string_view::npos ? std::nullopt : parse_action(item.substr(equals + 1));
         if (!action || equals == 0) {
             return failure(ErrorCode::bad_configuration,
-                           fmt::format("ANEL_FAIL_POINTS: '{}' is not name=action[@N] with an action of stop, exit, "
+                           std::format("ANEL_FAIL_POINTS: '{}' is not name=action[@N] with an action of stop, exit, "
                                        "short, error:ENOSPC, error:EDQUOT, error:EIO, error:EROFS",
                                        item));
         }

@@ -1,8 +1,8 @@
 // `anel backup --update` must always leave a usable backup, even if it is interrupted. The backup can then be restored
 // or updated again, whatever the ring has done in the meantime.
-#include <fmt/format.h>
 
 #include <boost/test/unit_test.hpp>
+#include <format>
 #include <set>
 
 #include "features/backup/backup.hpp"
@@ -144,7 +144,7 @@ constexpr std::array stories{
 };
 
 void add_fingerprint(const simulation::SimFile& file, std::string& to) {
-    to += fmt::format("{}(", std::hash<std::string>{}(file.bytes));
+    to += std::format("{}(", std::hash<std::string>{}(file.bytes));
     for (const auto& [name, inner] : file.names) {
         if (name.ends_with(".new") && !inner->is_folder) continue;  // nobody reads it
         add_fingerprint(*inner, to += name);

@@ -1,7 +1,9 @@
 // Runs the traces in tests/traces/readers on the C++ library.
-#include <fmt/ranges.h>
+
+#include <format>
 
 #include "client/src/session/asker.hpp"
+#include "common/text/concat.hpp"
 #include "tests/unit/client/session_fixture.hpp"
 #include "tests/unit/client/traces.hpp"
 
@@ -18,7 +20,7 @@ public:
     std::string play(std::string_view inputs) {
         log_.clear();
         for (const auto& input : split(inputs, ',')) perform(Step{input});
-        return fmt::format("{}", fmt::join(log_, "; "));
+        return join(log_, "; ");
     }
 
 private:
@@ -38,7 +40,7 @@ private:
         else if (verb == "answer")
             respond(link, Bounds{.ledger = {5}, .oldest = {1}, .end = {}, .first = {1}, .last = {}});
         else if (verb == "reject") respond(link, ReadError{read_fault_named(step.words.at(1)).value(), "why"});
-        else if (verb == "links?") log_.push_back(fmt::format("links {}", fmt::join(links_, " ")));
+        else if (verb == "links?") log_.push_back(std::format("links {}", join(links_, " ")));
         else pass(milliseconds{step.number(1)});
         record();
         tick();
@@ -55,7 +57,7 @@ private:
         return due;
     }
     void record() {
-        if (const auto error = asker_.take_error()) log_.push_back(fmt::format("error {}", name_of(error->fault)));
+        if (const auto error = asker_.take_error()) log_.push_back(std::format("error {}", name_of(error->fault)));
         for (const auto& action : asker_.take_actions()) {
             if (const auto* open = std::get_if<OpenLink>(&action)) {
                 links_.insert(open->link);
@@ -63,7 +65,7 @@ private:
                 asker_.take_event(open->link, LookedUp{}, now_);
             } else if (const auto* send = std::get_if<SendFrame>(&action)) {
                 if (decode_feed_request(send->frame.bytes()).value() == request_)
-                    log_.push_back(fmt::format("ask {}", send->link));
+                    log_.push_back(std::format("ask {}", send->link));
             } else {
                 links_.erase(std::get<CloseLink>(action).link);
             }

@@ -1,8 +1,8 @@
 // The saved state of a producer and of `anel send --resume`, which must survive a power cut.
-#include <fmt/format.h>
 
 #include <boost/test/unit_test.hpp>
 #include <cerrno>
+#include <format>
 #include <fstream>
 
 #include "client/src/producer_state.hpp"
@@ -46,7 +46,7 @@ BOOST_AUTO_TEST_CASE(a_state_file_is_refused_if_a_newer_version_has_appended_to_
     const test_disk::TestFolder folder;
     const std::string newer = R"({"version":2})";
     std::ofstream{folder.file()} << command::line_of_state({}, {})
-                                 << fmt::format("{} {:016x}\n", newer, XXH3_64bits(newer.data(), newer.size()));
+                                 << std::format("{} {:016x}\n", newer, XXH3_64bits(newer.data(), newer.size()));
     const auto file = command::read_state(folder.file());
     BOOST_REQUIRE(!file);
     BOOST_TEST(file.error().message().find("is newer than this program") != std::string::npos);
@@ -67,7 +67,7 @@ BOOST_AUTO_TEST_CASE(a_file_that_version_1_0_could_not_read_is_not_finished) {
     auto line = command::line_of_state(state, {7});
     line.resize(line.rfind(' '));
     line.insert(line.find(R"("finished")"), R"("is_unreadable":true,)");
-    line += fmt::format(" {:016x}", XXH3_64bits(line.data(), line.size()));
+    line += std::format(" {:016x}", XXH3_64bits(line.data(), line.size()));
     BOOST_REQUIRE(command::apply_line(line, state).value());
     BOOST_TEST(!state.files.at(7).finished);
 }

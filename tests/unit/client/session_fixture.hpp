@@ -1,9 +1,8 @@
 // A fixture that drives a client session without sockets, and records the actions that the session returns.
 #pragma once
 
-#include <fmt/format.h>
-
 #include <boost/test/unit_test.hpp>
+#include <format>
 #include <map>
 #include <set>
 #include <string>
@@ -35,7 +34,7 @@ public:
     static Options options(std::size_t nodes) {
         Options wanted{.nodes = {}, .client_id = "tea", .batch_messages = 4, .window_messages = 64};
         wanted.claim_at_start = true;
-        for (std::size_t node = 0; node < nodes; ++node) wanted.nodes.push_back(fmt::format("{}:1", node));
+        for (std::size_t node = 0; node < nodes; ++node) wanted.nodes.push_back(std::format("{}:1", node));
         return wanted;
     }
 

@@ -1,6 +1,8 @@
 // Runs the traces in tests/traces/sessions on the C++ library. The README in that folder explains their syntax.
-#include <fmt/ranges.h>
 
+#include <format>
+
+#include "common/text/concat.hpp"
 #include "tests/unit/client/session_fixture.hpp"
 #include "tests/unit/client/traces.hpp"
 
@@ -22,7 +24,7 @@ public:
             std::erase_if(log_, [](const auto& one) { return is_routine(one); });
             for (const auto& input : split(inputs, ',')) perform(Step{input});
         }
-        return fmt::format("{}", fmt::join(log_, "; "));
+        return join(log_, "; ");
     }
 
 private:
@@ -48,11 +50,11 @@ private:
         return Claim{Claim::Purpose::take_over, {42}, {}, {{5}, {90}, 190}};
     }
     static std::string shown(const std::string& payload) {
-        return payload.size() > 9 ? fmt::format("{}*{}", payload[0], payload.size()) : payload;
+        return payload.size() > 9 ? std::format("{}*{}", payload[0], payload.size()) : payload;
     }
     static std::string shown(const Cursor& at) {
         return at.sequence.value == 0 ? ""
-                                      : fmt::format(" after={}:{}:{}", at.ledger.value, at.sequence.value, at.hash);
+                                      : std::format(" after={}:{}:{}", at.ledger.value, at.sequence.value, at.hash);
     }
 
     void perform(const Step& step) {
@@ -85,7 +87,7 @@ private:
         const auto& session = world_.session;
         const auto& error = session.last_error();
         const auto& verb = step.words.at(0);
-        if (verb == "links?") return fmt::format("links {}", fmt::join(world_.links, " "));
+        if (verb == "links?") return std::format("links {}", join(world_.links, " "));
         if (verb == "capacity?") return session.has_capacity() ? "yes" : "no";
         if (verb == "error?") return error ? std::string{name_of(error->code)} : "none";
         if (verb == "says?") return error && to_text(*error).find(step.words.at(1)) != std::string::npos ? "yes" : "no";
@@ -93,7 +95,7 @@ private:
             return std::to_string(session.snapshot().durable.value) + shown(session.snapshot().cursor);
         BOOST_REQUIRE_EQUAL(verb, "wakeup?");
         const auto due = session.next_wakeup();
-        return due ? fmt::format("in {}", std::chrono::round<milliseconds>(*due - world_.now).count()) : "never";
+        return due ? std::format("in {}", std::chrono::round<milliseconds>(*due - world_.now).count()) : "never";
     }
     void pass_in_silence(Duration time) {
         const auto end = world_.now + time;
@@ -122,7 +124,7 @@ private:
                                    ? world_.session.add_keyed({"", "key", 0, ""}, {{1, payload}}, is_prompt)
                                    : push(world_.session, 1, payload, is_prompt);
             if (taken) names_.push_back(shown(payload));
-            else log_.push_back(fmt::format("not taken {}", name_of(taken.error().code)));
+            else log_.push_back(std::format("not taken {}", name_of(taken.error().code)));
         }
         if (world_.session.wants_step()) note(world_.tick());
     }
@@ -150,7 +152,7 @@ private:
     }
     /// It goes over the wire, which can carry a code that this version does not know.
     void reject(std::string_view kind, std::uint64_t number, std::string_view code) {
-        const auto frame = fmt::format("\x96\x01\xd9{:c}{}\xa3tea{:c}\xd9{:c}{}\xa3why", static_cast<char>(kind.size()),
+        const auto frame = std::format("\x96\x01\xd9{:c}{}\xa3tea{:c}\xd9{:c}{}\xa3why", static_cast<char>(kind.size()),
                                        kind, static_cast<char>(number), static_cast<char>(code.size()), code);
         note(world_.step(decode_input(as_bytes(frame)).value()));
     }
@@ -167,7 +169,7 @@ private:
     void note_one(const Welcomed&) { log_.emplace_back("welcomed"); }
     void note_one(const Ended&) { log_.emplace_back("end"); }
     void note_one(const Lost& lost) {
-        log_.push_back(fmt::format("lost {}..{}", lost.first.value_or(Sequence{}).value, lost.last.value));
+        log_.push_back(std::format("lost {}..{}", lost.first.value_or(Sequence{}).value, lost.last.value));
     }
     void note_one(const OpenLink& open) { log_.push_back("open " + split(open.node, ':')[0]); }
     void note_one(const SendFrame& send) {
@@ -175,7 +177,7 @@ private:
         if (std::holds_alternative<ByeRequest>(request)) log_.emplace_back("bye");
         if (std::holds_alternative<NodesRequest>(request)) log_.emplace_back("probe");
         if (const auto* hello = std::get_if<HelloRequest>(&request)) {
-            log_.push_back(fmt::format("hello {} sent={} session_epoch={}{}", hello->instance.value, hello->sent.value,
+            log_.push_back(std::format("hello {} sent={} session_epoch={}{}", hello->instance.value, hello->sent.value,
                                        hello->session_epoch.value, shown(hello->cursor)));
             if (hello->ephemeral) log_.back() += " ephemeral";
         }
@@ -190,7 +192,7 @@ private:
             }
         }
         if (const auto* batch = std::get_if<PushRequest>(&request)) {
-            log_.push_back(fmt::format("push {}", batch->first.value));
+            log_.push_back(std::format("push {}", batch->first.value));
             for (MessageReader messages{*batch}; messages.more();)
                 log_.back() += " " + shown(std::string{messages.next().payload});
         }
@@ -200,11 +202,11 @@ private:
             auto name = names_.at(ordinal.value - 1);
             const auto kind =
                 std::visit(Overloaded{[&](const Durable& one) {
-                                          name += one.sequence ? fmt::format("={}", one.sequence->value) : "=?";
+                                          name += one.sequence ? std::format("={}", one.sequence->value) : "=?";
                                           return std::string{"durable "};
                                       },
-                                      [](const Refused& one) { return fmt::format("refused {} ", name_of(one.code)); },
-                                      [](const Unknown& one) { return fmt::format("unknown {} ", name_of(one.code)); }},
+                                      [](const Refused& one) { return std::format("refused {} ", name_of(one.code)); },
+                                      [](const Unknown& one) { return std::format("unknown {} ", name_of(one.code)); }},
                            run.outcome_of(ordinal));
             if (!log_.empty() && log_.back().starts_with(kind)) log_.back() += " " + name;
             else log_.push_back(kind + name);

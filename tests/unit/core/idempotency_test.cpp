@@ -1,5 +1,6 @@
 // Tests requests with an idempotency key, and the table that remembers the keys.
-#include <fmt/format.h>
+
+#include <format>
 
 #include "ring/core/token/results.hpp"
 #include "tests/unit/core/fixtures/clients_fixture.hpp"
@@ -255,7 +256,7 @@ BOOST_FIXTURE_TEST_CASE(a_node_that_skips_rounds_does_not_bid_a_key_that_may_hav
 
 BOOST_FIXTURE_TEST_CASE(a_flood_of_keys_does_not_delay_other_senders, KeyedFixture) {
     open_session("session", "tea", 7);
-    for (int number = 0; number < 40'000; ++number) ask(fmt::format("key={}", number), "flood");
+    for (int number = 0; number < 40'000; ++number) ask(std::format("key={}", number), "flood");
     BOOST_TEST(answers().starts_with("ERR busy;"));
     ask("key=mine", "keyed", Sender::at("b"));
     arrive("session", push("tea", 7, 1, {"pushed"}));
@@ -286,7 +287,7 @@ BOOST_FIXTURE_TEST_CASE(repeats_that_wait_for_a_sync_are_limited, KeyedFixture) 
 BOOST_FIXTURE_TEST_CASE(a_sender_without_room_is_busy_but_its_repeats_and_other_senders_are_not, KeyedFixture) {
     context.config.idempotency = {.keys_min = 1, .keys_max = 90};
     context.keys = IdempotencyTable{context.config.idempotency};
-    for (int number = 0; number < 100; ++number) ask(fmt::format("key={}", number), "flood");
+    for (int number = 0; number < 100; ++number) ask(std::format("key={}", number), "flood");
     run();
     // The node has accepted them all, and the round's writer has left the rest out.
     BOOST_TEST(context.keys.size() == 90U);
@@ -341,7 +342,7 @@ BOOST_FIXTURE_TEST_CASE(a_client_key_gains_nothing_by_new_connections, KeyedFixt
     context.keys = IdempotencyTable{context.config.idempotency};
     for (int number = 0; number < 900; ++number) {
         clients.arrived({connection_of(std::to_string(number)), Blob::copy("x"), Sender::with_key("alice"), 0,
-                         Blob::copy(fmt::format("key={}", number))});
+                         Blob::copy(std::format("key={}", number))});
         run();
     }
     BOOST_TEST(context.keys.size() == 800U);

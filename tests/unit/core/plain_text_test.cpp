@@ -1,8 +1,8 @@
 // Tests clients that send plain text instead of msgpack. An OK reply must guarantee durability, just as an ack does.
-#include <fmt/format.h>
 
 #include <array>
 #include <boost/test/data/test_case.hpp>
+#include <format>
 
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/core/fixtures/clients_fixture.hpp"
@@ -74,7 +74,7 @@ BOOST_AUTO_TEST_CASE(pipelined_texts_keep_their_order_across_epochs_and_when_the
     std::map<std::string, std::vector<std::string>> sent;
     for (int number = 0; number < 3000; ++number) {
         const std::string sender = dice.once_in(5) ? "light" : "heavy";
-        send_request(fixture, sender, sent[sender].emplace_back(fmt::format("{} {}", sender, number)));
+        send_request(fixture, sender, sent[sender].emplace_back(std::format("{} {}", sender, number)));
         fixture.context.now.wall_us += dice.once_in(60) ? -3'600'000'000 : static_cast<WallTime>(dice.roll(3));
         if (dice.once_in(40)) fixture.round();
         if (dice.once_in(90)) fixture.make_durable();

@@ -1,9 +1,9 @@
 // When the feed responds to a waiting reader, depending on new messages, free capacity and deadlines.
 #include "features/feed/waiting_readers.hpp"
 
-#include <fmt/format.h>
-
 #include <boost/test/unit_test.hpp>
+
+#include <format>
 
 using namespace anel;
 using namespace std::chrono_literals;
@@ -16,7 +16,7 @@ constexpr auto plenty = limits::feed_bytes_in_flight_max;
 
 /// Answers are told as text: "a:100 " is at most 100 bytes for reader a, and "b:removed " a refusal of b.
 std::string told(const RefusedReader& refusal) {
-    return fmt::format("{}:{} ", refusal.to.routing_id, name_of(refusal.why.fault));
+    return std::format("{}:{} ", refusal.to.routing_id, name_of(refusal.why.fault));
 }
 
 struct WaitingReadersFixture {
@@ -41,7 +41,7 @@ struct WaitingReadersFixture {
         const auto serve = [&](const WaitingReaders::Waiting& one) {
             const auto* read = std::get_if<FeedRead>(&one.request);
             const std::size_t bytes = read != nullptr ? read->bytes : 0;
-            answers += fmt::format("{}:{} ", one.from.routing_id, bytes);
+            answers += std::format("{}:{} ", one.from.routing_id, bytes);
             return bytes;
         };
         for (const auto& refusal : readers.serve_due({end}, room, in_flight, now, serve)) answers += told(refusal);
@@ -54,7 +54,7 @@ struct WaitingReadersFixture {
 BOOST_FIXTURE_TEST_CASE(a_reader_that_is_behind_gets_a_bounded_batch_immediately, WaitingReadersFixture) {
     must_ask("a", 10, UINT64_MAX);
     must_ask("b", 29, 5);
-    BOOST_TEST(due(30) == fmt::format("a:{} b:5 ", limits::feed_answer_bytes_max));
+    BOOST_TEST(due(30) == std::format("a:{} b:5 ", limits::feed_answer_bytes_max));
     BOOST_TEST(readers.waiting() == 0U);
 }
 
@@ -123,7 +123,7 @@ BOOST_FIXTURE_TEST_CASE(a_sender_that_ignores_its_responses_leaves_capacity_for_
 }
 
 BOOST_FIXTURE_TEST_CASE(one_senders_bytes_in_flight_do_not_count_against_other_senders, WaitingReadersFixture) {
-    for (int host = 0; host < 1000; ++host) in_flight[Sender::at(fmt::format("host {}", host))] = 1000;
+    for (int host = 0; host < 1000; ++host) in_flight[Sender::at(std::format("host {}", host))] = 1000;
     in_flight[Sender::with_key("a")] = 1000;
     must_ask("a", 0, 100);
     BOOST_TEST(due(5000, 1000) == "a:100 ");

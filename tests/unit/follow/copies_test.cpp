@@ -1,4 +1,7 @@
 // Copies and rewrites of a file, and different files that start with the same bytes.
+#include <format>
+
+#include "common/text/concat.hpp"
 #include "tests/unit/follow/numbered_log.hpp"
 
 using namespace anel;
@@ -35,10 +38,10 @@ BOOST_AUTO_TEST_CASE(a_missing_file_is_reported_even_if_another_has_an_identical
 
 BOOST_AUTO_TEST_CASE(the_archive_of_a_similarly_named_log_is_not_treated_as_a_copy) {
     start({"job.*", "run-*"});
-    for (const auto* name : {"job.2026-01-01.log", "run-1.log"}) append(name, expect(fmt::format("{:.3}\n", name)));
+    for (const auto* name : {"job.2026-01-01.log", "run-1.log"}) append(name, expect(std::format("{:.3}\n", name)));
     run();
     for (const auto* name : {"job.2026-01-02.log.gz", "run-10.log.gz"})
-        append(name, gzip_of(expect(fmt::format("{:.3}\n", name))));
+        append(name, gzip_of(expect(std::format("{:.3}\n", name))));
     end(0, 2);
 }
 
@@ -71,7 +74,7 @@ BOOST_AUTO_TEST_CASE(a_new_jobs_archive_is_not_mistaken_for_the_previous_jobs_lo
 
 BOOST_AUTO_TEST_CASE(a_rewrite_in_place_is_detected_even_far_before_the_read_position) {
     const auto filler = [](std::size_t lines) {
-        return fmt::format("{}\n", fmt::join(std::vector<std::string>(lines, "filler"), "\n"));
+        return std::format("{}\n", join(std::vector<std::string>(lines, "filler"), "\n"));
     };
     struct Rewrite {
         std::size_t lines_before;
@@ -85,7 +88,7 @@ BOOST_AUTO_TEST_CASE(a_rewrite_in_place_is_detected_even_far_before_the_read_pos
                                              {1, "old\n", true},
                                              {50'000, "old\n", false},
                                              {50'000, std::string(4, '\0'), false}}) {
-        const auto name = fmt::format("{}.log", ++losses);
+        const auto name = std::format("{}.log", ++losses);
         const auto head = name + "\n" + filler(before);
         const auto footer = filler(before == 1 ? 50'000 : 1000);
         append(name, head + old + footer);
@@ -126,7 +129,7 @@ BOOST_AUTO_TEST_CASE(files_with_identical_headers_are_each_sent_in_full) {
     for (const bool is_away : {false, true}) {
         if (is_away) stop();
         for (const int more : {12, 1, 0, 2}) {
-            const auto name = fmt::format("{}.csv", expected.size());
+            const auto name = std::format("{}.csv", expected.size());
             append(name, header());
             if (!is_away) run();
             if (more > 0) append(name, lines(more));
@@ -154,8 +157,8 @@ BOOST_AUTO_TEST_CASE(files_are_told_apart_even_if_they_start_with_a_very_long_co
 BOOST_AUTO_TEST_CASE(short_files_that_share_a_long_banner_arrive_in_order) {
     for (int job = 0; job < 20; ++job) {
         std::string text;
-        for (int line = 0; line < 9; ++line) text += expected.emplace_back(fmt::format("banner {}", line)) + "\n";
-        append(fmt::format("job-{}.log", job), text + lines(job == 19 ? 1 : 3));
+        for (int line = 0; line < 9; ++line) text += expected.emplace_back(std::format("banner {}", line)) + "\n";
+        append(std::format("job-{}.log", job), text + lines(job == 19 ? 1 : 3));
     }
     start({"job-*.log"});
     end(0, 1);  // the last one is shorter than the others, as a copy may be
@@ -240,9 +243,9 @@ BOOST_AUTO_TEST_CASE(an_edited_file_is_sent_in_full_with_a_warning) {
 BOOST_AUTO_TEST_CASE(an_in_place_edit_is_reported_even_after_many_other_files_were_closed) {
     begin({"*.log"});
     for (int job = 0; job < 9; ++job) {
-        append(fmt::format("job-{}.log", job), lines(1));
+        append(std::format("job-{}.log", job), lines(1));
         run();
-        remove(fmt::format("job-{}.log", job));
+        remove(std::format("job-{}.log", job));
     }
     run();
     truncate("app.log");
@@ -259,7 +262,7 @@ BOOST_AUTO_TEST_CASE(copytruncate_causes_no_duplicates_if_the_copy_lacks_the_new
         const auto copied = read("app.log");
         append("app.log", lines(more));
         run();
-        append(fmt::format("app.log-{}", 20260000 + more), copied);
+        append(std::format("app.log-{}", 20260000 + more), copied);
         if (more > 2) run({});  // so many lines come only while a large copy is synced
         truncate("app.log");
         append("app.log", lines(50));

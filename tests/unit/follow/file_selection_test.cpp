@@ -1,4 +1,6 @@
 // Which files belong to a log, and in which order they are read.
+#include <format>
+
 #include "tests/unit/follow/numbered_log.hpp"
 
 using namespace anel;
@@ -127,7 +129,7 @@ BOOST_AUTO_TEST_CASE(two_explicitly_named_logs_are_never_treated_as_copies) {
 BOOST_AUTO_TEST_CASE(late_writes_to_a_rotated_file_are_always_sent) {
     begin();
     for (int day = 1; day <= 8; ++day) {
-        rename("app.log", fmt::format("app.log.2026-01-0{}", day));
+        rename("app.log", std::format("app.log.2026-01-0{}", day));
         append("app.log", lines(1));
         run();
         append("app.log.2026-01-01", lines(1));
@@ -148,7 +150,7 @@ BOOST_AUTO_TEST_CASE(a_busy_old_file_does_not_delay_newer_ones) {
 }
 
 BOOST_AUTO_TEST_CASE(the_state_updates_do_not_grow_with_the_number_of_old_files) {
-    for (int hour = 0; hour < 300; ++hour) std::ofstream{path(fmt::format("app.log.2025{:06}", hour))} << "old\n";
+    for (int hour = 0; hour < 300; ++hour) std::ofstream{path(std::format("app.log.2025{:06}", hour))} << "old\n";
     begin();
     const auto before = journal.size();
     shift();

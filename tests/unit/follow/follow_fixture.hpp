@@ -2,14 +2,13 @@
 #pragma once
 
 #include <fcntl.h>
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <sys/stat.h>
 #include <zlib.h>
 #include <zstd.h>
 
 #include <boost/test/unit_test.hpp>
 #include <deque>
+#include <format>
 #include <fstream>
 #include <functional>
 #include <set>
@@ -61,7 +60,7 @@ public:
     }
     void append(const Descriptor& held, std::string_view text) {
         BOOST_REQUIRE(::write(held.get(), text.data(), text.size()) == std::ssize(text));
-        touch(fmt::format("/proc/self/fd/{}", held.get()));
+        touch(std::format("/proc/self/fd/{}", held.get()));
     }
     void write_at(const std::string& name, std::uint64_t offset, std::string_view text) {
         std::ofstream{path(name), std::ios::in | std::ios::binary}.seekp(static_cast<std::streamoff>(offset)) << text;
@@ -154,7 +153,7 @@ public:
         BOOST_REQUIRE_MESSAGE(lines, error_text(lines));
         if (!lines->messages.empty()) {
             state_.batches.push_back(lines->batch);
-            history += fmt::format("<{} to line {}> ", state_.files.at(lines->batch.file).name, lines->batch.end.lines);
+            history += std::format("<{} to line {}> ", state_.files.at(lines->batch.file).name, lines->batch.end.lines);
             if (state_.files.at(lines->batch.file).is_archive)
                 unpacked.insert(lines->messages.begin(), lines->messages.end());
         }

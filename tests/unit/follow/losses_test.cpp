@@ -1,4 +1,6 @@
 // The sender reports every possible loss of lines, and raises no false alarms.
+#include <format>
+
 #include "tests/unit/follow/numbered_log.hpp"
 
 using namespace anel;
@@ -28,7 +30,7 @@ BOOST_AUTO_TEST_CASE(a_file_that_is_deleted_while_open_is_read_to_its_end_withou
 BOOST_AUTO_TEST_CASE(fully_sent_files_may_be_deleted_or_reused_without_a_warning) {
     begin({"day*.log"}, "day0.log");
     for (int day = 1; day < 20; ++day) {
-        const auto name = fmt::format("day{}.log", day % 7);
+        const auto name = std::format("day{}.log", day % 7);
         if (day % 2 == 0) stop();
         if (has(name) && day % 3 == 0) remove(name);
         if (has(name)) truncate(name);
@@ -95,9 +97,9 @@ BOOST_AUTO_TEST_CASE(a_gap_in_the_rotation_numbers_is_reported_for_archives_too)
 BOOST_AUTO_TEST_CASE(deleting_the_oldest_of_increasingly_numbered_files_causes_no_warning) {
     begin();
     for (int number = 1; number < 6; ++number) {
-        rename("app.log", fmt::format("app.log.{}", number));
+        rename("app.log", std::format("app.log.{}", number));
         append("app.log", lines(1));
-        remove(fmt::format("app.log.{}", number - 2));
+        remove(std::format("app.log.{}", number - 2));
         run();
     }
     end();

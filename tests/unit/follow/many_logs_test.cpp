@@ -1,4 +1,6 @@
 // Patterns that match many logs. No log may delay another, or hide a loss in another.
+#include <format>
+
 #include "tests/unit/follow/numbered_log.hpp"
 
 using namespace anel;
@@ -16,7 +18,7 @@ BOOST_AUTO_TEST_CASE(a_double_star_matches_any_depth_but_does_not_follow_links) 
 }
 
 BOOST_AUTO_TEST_CASE(the_loss_of_an_idle_log_is_reported_even_among_many_logs) {
-    for (int job = 0; job < 9; ++job) append(fmt::format("job-{}.log", job), lines(1));
+    for (int job = 0; job < 9; ++job) append(std::format("job-{}.log", job), lines(1));
     begin({"*.log"}, "job-9.log");
     append("job-0.log", lines(1));
     remove("job-0.log");
@@ -105,7 +107,7 @@ BOOST_AUTO_TEST_CASE(a_removed_file_is_read_until_its_writer_closes_it) {
 
 BOOST_AUTO_TEST_CASE(all_logs_are_read_even_if_file_descriptors_run_out) {
     open_files_max = 2;
-    for (int job = 0; job < 5; ++job) append(fmt::format("job-{}.log", job), lines(1));
+    for (int job = 0; job < 5; ++job) append(std::format("job-{}.log", job), lines(1));
     begin({"*.log"}, "job-5.log");
     append("job-0.log", lines(1));
     run();

@@ -1,5 +1,6 @@
 // Random writers rename, copy, truncate, compress and link log files, while the sender is killed and restarted at
 // random. ANEL_WORLDS sets the number of runs, and ANEL_SEED sets the first seed.
+#include <format>
 #include <functional>
 #include <map>
 #include <set>
@@ -61,7 +62,7 @@ private:
 
     void then(const std::string& what, std::function<void()> step) {
         steps_.emplace_back([this, what, deed = std::move(step)] {
-            world_.history += fmt::format("{}: {} ({} lines); ", traits_.stem, what, record_.written.size());
+            world_.history += std::format("{}: {} ({} lines); ", traits_.stem, what, record_.written.size());
             deed();
         });
     }
@@ -70,7 +71,7 @@ private:
         const auto choice = dice_.roll(12);
         if (choice < 3) rotate();
         else if (choice == 3 && copies_)
-            copy(live_.copies.emplace_back(fmt::format("{}-{}", log_, 20300000 + ++copies_made_)));
+            copy(live_.copies.emplace_back(std::format("{}-{}", log_, 20300000 + ++copies_made_)));
         else if (choice == 4 && copies_ && live_.name == log_) replace();
         else if (choice == 5 && !old_.empty() && (old_.back().suffix.empty() || old_.back().held) &&
                  rotation_ != Rotation::copy_and_truncate)
@@ -101,7 +102,7 @@ private:
     void write() {
         const auto text = lines(live_);
         const auto cut = dice_.once_in(3) ? dice_.roll(text.size()) : text.size();
-        then(fmt::format("write {} bytes", cut), [=, this] { append(live_, text.substr(0, cut)); });
+        then(std::format("write {} bytes", cut), [=, this] { append(live_, text.substr(0, cut)); });
         if (cut < text.size()) then("write the rest", [=, this] { append(live_, text.substr(cut)); });
     }
     /// A worker that has not noticed the rotation. If its file is removed while the sender is down, nothing tells of these
@@ -157,7 +158,7 @@ private:
             rotation_ == Rotation::shift || rotation_ == Rotation::date || rotation_ == Rotation::copy_and_truncate;
         const auto stem = rotation_ == Rotation::hard_link ? log_ + "." : traits_.stem + "_part-";
         const auto number = record_.add_generation(log_);
-        live_ = {keeps_name ? log_ : fmt::format("{}{}", stem, 20260000 + number), number};
+        live_ = {keeps_name ? log_ : std::format("{}{}", stem, 20260000 + number), number};
         append(live_, header_);
         record_.created(live_.name, number);
         auto& generation = generation_of(live_);
@@ -176,7 +177,7 @@ private:
     }
 
     void rotate() {
-        const auto dated = fmt::format("{}.{}", log_, 20260000 + live_.number);
+        const auto dated = std::format("{}.{}", log_, 20260000 + live_.number);
         if (rotation_ == Rotation::copy_and_truncate) {
             copy(dated);
             const auto copied = live_.text;
@@ -207,7 +208,7 @@ private:
         if (rotation_ == Rotation::date) move(old_.back(), dated);
         if (rotation_ != Rotation::shift) return;
         for (std::size_t index = 0; index < old_.size(); ++index)
-            move(old_[index], fmt::format("{}.{}", log_, old_.size() - index));
+            move(old_[index], std::format("{}.{}", log_, old_.size() - index));
     }
 
     void tidy() {
@@ -274,7 +275,7 @@ public:
     std::size_t same_lines = 0;
 
 private:
-    static std::string name_of(int job) { return fmt::format("job-{}.log", job); }
+    static std::string name_of(int job) { return std::format("job-{}.log", job); }
     std::string write(int job) {
         const auto text = record_.add_line(job, "of a job") + "\n";
         world_.append(name_of(job), text);
@@ -284,20 +285,20 @@ private:
         const auto job = record_.add_generation("job");
         running_.emplace_back(job, write(job));
         record_.created(name_of(job), job);
-        world_.history += fmt::format("begin {}; ", name_of(job));
+        world_.history += std::format("begin {}; ", name_of(job));
     }
     /// As with `docker run --rm`.
     void end_job() {
         const auto [job, text] = running_.front();
         running_.pop_front();
-        world_.history += fmt::format("end {}; ", name_of(job));
+        world_.history += std::format("end {}; ", name_of(job));
         record_.destroy(job, text + write(job), record_.has_sent_from(job));
         world_.remove(name_of(job));
         record_.removed(name_of(job));
     }
     void run_the_same() {
         const auto run = record_.add_generation("cron");
-        const auto name = fmt::format("cron-{}.log", 20260000 + run);
+        const auto name = std::format("cron-{}.log", 20260000 + run);
         world_.history += name + "; ";
         for (int line = 0; line < 12; ++line, ++same_lines) world_.append(name, std::string{same_line} + "\n");
         record_.created(name, run);
@@ -313,7 +314,7 @@ private:
 
 void run_sender(FollowFixture& world, Dice& dice) {
     const auto choice = dice.roll(16);
-    const auto did = [&](const char* what) { world.history += fmt::format("[{}] ", what); };
+    const auto did = [&](const char* what) { world.history += std::format("[{}] ", what); };
     if (!world.is_running()) {
         if (choice < 3) world.start(), did("start");
     } else if (choice == 0) {

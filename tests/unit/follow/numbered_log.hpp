@@ -1,6 +1,8 @@
 // A log file with numbered lines, so that a test only has to describe what the writer does to the files.
 #pragma once
 
+#include <format>
+
 #include "tests/unit/follow/follow_fixture.hpp"
 
 namespace anel::testing {
@@ -12,7 +14,7 @@ struct NumberedLog : FollowFixture {
     /// Generates new lines, and expects them to reach the ledger.
     std::string lines(int more) {
         std::string text;
-        for (; more > 0; --more) text += expected.emplace_back(fmt::format("line {}", ++count)) + "\n";
+        for (; more > 0; --more) text += expected.emplace_back(std::format("line {}", ++count)) + "\n";
         return text;
     }
     std::string header() { return expected.emplace_back("time,text") + "\n"; }
@@ -29,8 +31,8 @@ struct NumberedLog : FollowFixture {
     }
     void shift() {
         for (int number = 9; number > 0; --number) {
-            if (const auto name = fmt::format("app.log.{}", number); has(name))
-                rename(name, fmt::format("app.log.{}", number + 1));
+            if (const auto name = std::format("app.log.{}", number); has(name))
+                rename(name, std::format("app.log.{}", number + 1));
         }
         rename("app.log", "app.log.1");
     }

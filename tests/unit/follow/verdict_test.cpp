@@ -1,10 +1,9 @@
 // Checks classify() against the table in docs/internals/following-logs.md, row by row.
 #include "client/tools/send/follow/verdict.hpp"
 
-#include <fmt/format.h>
-
 #include <array>
 #include <boost/test/unit_test.hpp>
+#include <format>
 #include <fstream>
 #include <string>
 #include <vector>
@@ -129,7 +128,7 @@ BOOST_AUTO_TEST_CASE(the_documentation_lists_the_same_rules_as_the_code) {
     for (const auto& row : table()) {
         std::getline(page, line);
         const auto* label = labels.at(static_cast<std::size_t>(row.verdict));
-        BOOST_TEST(line == fmt::format("| {} | {} | {} |", row.path, row.condition, label));
+        BOOST_TEST(line == std::format("| {} | {} | {} |", row.path, row.condition, label));
     }
     std::getline(page, line);
     BOOST_TEST(line.empty());

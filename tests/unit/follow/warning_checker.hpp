@@ -2,6 +2,7 @@
 // missing or repeated lines only in the file that it names.
 #pragma once
 
+#include <format>
 #include <map>
 #include <ranges>
 #include <set>
@@ -53,7 +54,7 @@ public:
     }
     [[nodiscard]] std::string add_line(int generation, const std::string& filling) {
         const auto number = static_cast<int>(written.size());
-        const auto line = fmt::format("line {} {}", number, filling);
+        const auto line = std::format("line {} {}", number, filling);
         written[line] = {generation, number};
         return generations.at(generation).lines.emplace_back(line);
     }

@@ -1,4 +1,6 @@
 // Only complete lines are sent, even from files that have partial lines or holes, or are memory-mapped.
+#include <format>
+
 #include "tests/unit/follow/numbered_log.hpp"
 
 using namespace anel;
@@ -21,9 +23,9 @@ BOOST_AUTO_TEST_CASE(the_timeouts_for_partial_lines_in_several_files_run_concurr
     begin();
     stop();
     for (int file = 0; file < 6; ++file) {
-        append("app.log", expected.emplace_back(fmt::format("half {}", file)));
+        append("app.log", expected.emplace_back(std::format("half {}", file)));
         shift();
-        append("app.log", expected.emplace_back(fmt::format("rest {}", file)) + "\n");
+        append("app.log", expected.emplace_back(std::format("rest {}", file)) + "\n");
     }
     start();
     run(1500ms);

@@ -1,12 +1,12 @@
 // Fails each of the ledger's system calls with each possible error. The ledger must reject the operation, exit with a
 // reason, or postpone a checkpoint. It never reports data as durable after a failed sync, and everything else survives
 // a restart or a power cut.
-#include <fmt/format.h>
 
 #include <atomic>
 #include <boost/test/unit_test.hpp>
 #include <cerrno>
 #include <cstring>
+#include <print>
 #include <set>
 
 #include "tests/unit/common/seed.hpp"
@@ -271,7 +271,7 @@ BOOST_AUTO_TEST_CASE(no_failed_system_call_loses_a_durable_round) {
             }
         }
     }
-    fmt::print(
+    std::print(
         "{} faults of the disk: {} nodes ended, {} went on; {} had refused rounds, {} put a checkpoint off "
         "(ANEL_SEED={})\n",
         sum.faults, sum.ended, sum.went_on, sum.refused, sum.backoff, anel::testing::seed());

@@ -1,6 +1,5 @@
 // Opening valid and invalid data folders. Each problem is reported with a clear one-line error.
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sched.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
@@ -9,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <boost/test/unit_test.hpp>
+#include <format>
 #include <fstream>
 #include <functional>
 #include <iostream>
@@ -126,13 +126,13 @@ BOOST_AUTO_TEST_CASE(the_error_for_an_unwritable_folder_names_both_users_and_the
     };
     const auto by = "cannot be written by uid 12345: ";
     BOOST_TEST(told(0, 0755) ==
-               fmt::format("data folder {0} (owner uid 0, mode 755) {1}chown -R 12345:23456 {0}", name, by));
+               std::format("data folder {0} (owner uid 0, mode 755) {1}chown -R 12345:23456 {0}", name, by));
     BOOST_TEST(told(23456, 0755) ==
-               fmt::format("data folder {0} (owner uid 23456, mode 755) {1}chown -R 12345:23456 {0}, "
+               std::format("data folder {0} (owner uid 23456, mode 755) {1}chown -R 12345:23456 {0}, "
                            "or run every node as its owner (with Docker: --user 23456:23456)",
                            name, by));
     BOOST_TEST(told(12345, 0555) ==
-               fmt::format("data folder {0} (owner uid 12345, mode 555) {1}chmod -R u+rwX {0}", name, by));
+               std::format("data folder {0} (owner uid 12345, mode 555) {1}chmod -R u+rwX {0}", name, by));
 }
 
 // A container of a rootless runtime, or of one that remaps users: its uid 1000 is another user to the host, where the
@@ -158,7 +158,7 @@ BOOST_AUTO_TEST_CASE(a_permission_error_shows_the_hosts_user_ids_in_a_remapped_c
         tell_skipped("may not make a user namespace here");
         return;
     }
-    BOOST_TEST(text == fmt::format("data folder {0} (owner uid 65534, mode 700) cannot be written by uid 1000: on the "
+    BOOST_TEST(text == std::format("data folder {0} (owner uid 65534, mode 700) cannot be written by uid 1000: on the "
                                    "host, chown -R 12345:23456 {0}",
                                    folder.path().string()));
 }
@@ -210,7 +210,7 @@ BOOST_AUTO_TEST_CASE(a_data_folder_that_contains_a_mount_point_is_refused) {
             return;
         }
         has(refusal(options_for(folder), ErrorCode::folder_unusable),
-            fmt::format("{} is a separate mount, but a ledger must be on one mount: mount the whole folder {} instead",
+            std::format("{} is a separate mount, but a ledger must be on one mount: mount the whole folder {} instead",
                         at.string(), folder.path().string()));
     }
     // The folder itself is one, as with every volume.

@@ -1,12 +1,13 @@
 // The power fails at every possible point, and any subset of the unsynced data survives. No durable round may be lost,
 // moved, duplicated or changed, and the ledger must keep working.
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <boost/test/unit_test.hpp>
+#include <format>
 #include <fstream>
+#include <print>
 #include <set>
 
+#include "common/text/concat.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/ledger/fixtures/recovery_fixture.hpp"
@@ -163,8 +164,8 @@ public:
                 if (++outcomes_ % anel::testing::sample_stride() != 0) continue;
                 const auto image = cut.image(outcome);
                 if (!seen_.emplace(last_durable, hash_of(*image)).second) continue;
-                BOOST_TEST_INFO_SCOPE(fmt::format("power cut at moment {} of {}, with these states on the disk: {}", at,
-                                                  moments.size(), fmt::join(outcome, " ")));
+                BOOST_TEST_INFO_SCOPE(std::format("power cut at moment {} of {}, with these states on the disk: {}", at,
+                                                  moments.size(), join(outcome, " ")));
                 one_disk(image, last_durable, at);
             }
         }
@@ -188,7 +189,7 @@ private:
                    std::uint64_t last_durable) {
         const auto at = dice_.roll(recovery.size());
         const auto outcome = recovery[at].cut.at_random(roll_);
-        BOOST_TEST_INFO_SCOPE(fmt::format("a second cut at moment {}: {}", at, fmt::join(outcome, " ")));
+        BOOST_TEST_INFO_SCOPE(std::format("a second cut at moment {}: {}", at, join(outcome, " ")));
         disk_.put(recovery[at].cut.image(outcome));
         RecoveryFixture fixture{disk_, model, 'E'};
         recover(fixture, std::max(last_durable, recovery[at].last_durable), 0);
@@ -209,7 +210,7 @@ private:
 void campaign(const std::string& adopted, std::size_t least) {
     ANEL_LOG_SEED();
     const auto disks = Campaign{adopted}.run();
-    fmt::print("{} different disks after power cuts were recovered (ANEL_SEED={})\n", disks, anel::testing::seed());
+    std::print("{} different disks after power cuts were recovered (ANEL_SEED={})\n", disks, anel::testing::seed());
     BOOST_TEST(disks >= least / anel::testing::sample_stride());
 }
 

@@ -1,9 +1,9 @@
 // Times, sizes and durations mean what their writer meant, or are refused.
-#include <fmt/format.h>
 
 #include <boost/test/unit_test.hpp>
 #include <cstdlib>
 #include <ctime>
+#include <format>
 #include <random>
 
 #include "common/cli/quantity.hpp"
@@ -128,7 +128,7 @@ BOOST_AUTO_TEST_CASE(every_quantity_is_read_as_it_was_printed_or_computed) {
         BOOST_REQUIRE((parse_bytes(bytes_text(value)) == value));
         BOOST_REQUIRE((parse_milliseconds(milliseconds_text(value), std::chrono::seconds{1}) == value));
         const auto hundredths = random() % 1'000'000;
-        const auto text = fmt::format("{}.{:02}{}", hundredths / 100, hundredths % 100, turn % 2 == 0 ? " " : "");
+        const auto text = std::format("{}.{:02}{}", hundredths / 100, hundredths % 100, turn % 2 == 0 ? " " : "");
         BOOST_REQUIRE_MESSAGE(parse_bytes(text + "MiB") == hundredths * 1024 * 1024 / 100, text);
         BOOST_REQUIRE_MESSAGE(parse_milliseconds(text + "h", std::chrono::seconds{1}) == hundredths * 36'000, text);
     }

@@ -1,9 +1,9 @@
 // `anel repair` restores or adopts a folder that another program has changed, so that the ring can continue.
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
+#include <format>
 #include <fstream>
 
 #include "common/files/data_folder/folder_lock.hpp"
@@ -163,7 +163,7 @@ BOOST_AUTO_TEST_CASE(a_repair_and_a_node_cannot_run_at_the_same_time) {
         auto report = repair(options_of(folder, RepairMode::rewrite));
         BOOST_REQUIRE(!report);
         BOOST_TEST((report.error().code == ErrorCode::folder_unusable));
-        BOOST_TEST(report.error().message().find(fmt::format("process {}", ::getpid())) != std::string::npos,
+        BOOST_TEST(report.error().message().find(std::format("process {}", ::getpid())) != std::string::npos,
                    report.error().message());
         BOOST_TEST(preview_repair(options_of(folder, RepairMode::rewrite)).has_value());
     }

@@ -2,13 +2,13 @@
 // immediately.
 #pragma once
 
-#include <fmt/format.h>
 #include <poll.h>
 #include <sys/socket.h>
 
 #include <array>
 #include <atomic>
 #include <chrono>
+#include <format>
 #include <functional>
 #include <list>
 #include <map>
@@ -29,7 +29,7 @@ public:
     using Respond = std::function<Response(std::string_view subject)>;
 
     explicit FakeNats(Respond respond) : respond_{std::move(respond)} {
-        address_ = fmt::format("127.0.0.1:{}", listen_on_loopback(listener_));
+        address_ = std::format("127.0.0.1:{}", listen_on_loopback(listener_));
         thread_ = std::jthread{[this](const std::stop_token& stop) { accept_all(stop); }};
     }
 
@@ -84,7 +84,7 @@ private:
         if (verb == "PING") outbox.emplace(Clock::now(), "PONG\r\n");
         if (verb != "PUB" && verb != "HPUB") return;
         const auto [text, delay] = respond_(subject);
-        outbox.emplace(Clock::now() + delay, fmt::format("MSG {} 1 {}\r\n{}\r\n", reply_to, text.size(), text));
+        outbox.emplace(Clock::now() + delay, std::format("MSG {} 1 {}\r\n{}\r\n", reply_to, text.size(), text));
     }
 
     Respond respond_;

@@ -1,6 +1,8 @@
 // A node waits for a slow NATS server, instead of switching servers or repeating a write forever.
 #include <boost/test/unit_test.hpp>
 
+#include <format>
+
 #include "features/replication/nats/nats_probe.hpp"
 #include "features/replication/nats/nats_value.hpp"
 #include "tests/unit/replication/fake_nats.hpp"
@@ -30,7 +32,7 @@ BOOST_AUTO_TEST_CASE(a_node_keeps_a_slow_server_as_long_as_that_server_has_a_lea
                           : FakeNats::Response{R"({"error":{"err_code":10008}})"};
     }};
     const FakeNats quick{[](std::string_view subject) { return FakeNats::Response{healthy_response(subject)}; }};
-    const auto address = parse_engine_address(fmt::format("nats://{},{}/orders", slow.address(), quick.address()));
+    const auto address = parse_engine_address(std::format("nats://{},{}/orders", slow.address(), quick.address()));
     const NatsConnection connection{*address, std::make_shared<Warnings>(), timeout};
     wait_until([&] { return quick.closed_connections() > 0 || connection.openings() > 1; });
     BOOST_TEST(connection.openings() == 1U);
@@ -50,7 +52,7 @@ BOOST_AUTO_TEST_CASE(a_key_update_succeeds_even_if_it_always_exceeds_the_initial
     const FakeNats server{[](std::string_view subject) {
         return FakeNats::Response{healthy_response(subject), subject.starts_with("anel.") ? 6s : 0s};
     }};
-    const auto address = parse_engine_address(fmt::format("nats://{}/orders", server.address()));
+    const auto address = parse_engine_address(std::format("nats://{}/orders", server.address()));
     const auto connection = std::make_shared<NatsConnection>(*address, std::make_shared<Warnings>());
     NatsValue keys{connection, *address, LedgerId{1}, ""};
     wait_until([&] { return keys.read().has_value() && keys.replace(0, "lease").value_or(false); });

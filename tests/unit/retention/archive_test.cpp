@@ -1,6 +1,5 @@
 // Compressing rotated files, despite crashes, pauses, power cuts, and concurrent reads, copies and deletions.
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <boost/test/unit_test.hpp>
 #include <cstring>

@@ -2,6 +2,7 @@
 // backups.
 #include <atomic>
 #include <boost/test/unit_test.hpp>
+#include <format>
 #include <fstream>
 #include <functional>
 #include <random>
@@ -197,7 +198,7 @@ BOOST_FIXTURE_TEST_CASE(without_a_sweep_pruning_and_finding_the_oldest_file_list
     std::atomic<int> listings = 0;
     const Intercept counter{before_each([&](const FileCall& call) {
         if (call.kind != FileCall::list) return;
-        const auto name = std::filesystem::read_symlink(fmt::format("/proc/self/fd/{}", call.fd)).filename();
+        const auto name = std::filesystem::read_symlink(std::format("/proc/self/fd/{}", call.fd)).filename();
         if (name == folder.path().filename() || name == index_folder) ++listings;
     })};
     BOOST_REQUIRE(commit_cursor("slow", 4));

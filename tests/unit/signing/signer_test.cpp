@@ -2,10 +2,10 @@
 #include "features/signing/signer.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <boost/test/unit_test.hpp>
 #include <cerrno>
+#include <format>
 #include <set>
 
 #include "common/files/io/system_calls.hpp"
@@ -28,7 +28,7 @@ struct CrashingFiles {
     test::Intercept intercept{[this](const FileCall& call, const test::SystemCall& make) -> std::int64_t {
         const bool is_sync = call.kind == FileCall::sync;
         if (is_sync) calls += status_at(call.fd, "").value().is_regular() ? "sync, " : "sync folder, ";
-        if (call.kind == FileCall::rename) calls += fmt::format("{}, ", call.name);
+        if (call.kind == FileCall::rename) calls += std::format("{}, ", call.name);
         if (calls_left-- <= 0) return test::fail_with(EIO);
         return is_sync ? 0 : make();
     }};
@@ -64,7 +64,7 @@ struct SignerFixture {
     }
 };
 
-std::string leaf_of(std::string_view payload) { return fmt::format("Container 0 \nMensagem: {}\n", payload); }
+std::string leaf_of(std::string_view payload) { return std::format("Container 0 \nMensagem: {}\n", payload); }
 
 /// Gives the signer a round with one message.
 ReadResult<void> give(Signer& signer, const std::string& text, bool begins_file = false, WallTime wall_us = 0) {
@@ -75,7 +75,7 @@ ReadResult<void> give(Signer& signer, const std::string& text, bool begins_file 
 /// Signs up to message 5, with a new file at each odd one, and records what it was given. @return false: it died
 bool sign_five(Signer& signer, std::string_view history, std::vector<std::string>& leaves) {
     for (leaves.resize(signer.cursor().sequence.value); leaves.size() < 5;) {
-        leaves.push_back(leaf_of(fmt::format("{} {}", history, leaves.size())));
+        leaves.push_back(leaf_of(std::format("{} {}", history, leaves.size())));
         if (!give(signer, leaves.back(), leaves.size() % 2 == 1)) return false;
         if (leaves.size() != 2 && !signer.sign()) return false;
     }

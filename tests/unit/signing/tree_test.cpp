@@ -1,11 +1,9 @@
 // The Merkle tree's hashes match RFC 6962, and each leaf has exactly one valid inclusion path.
 #include "features/signing/tree.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <bit>
 #include <boost/test/unit_test.hpp>
+#include <format>
 #include <span>
 
 #include "features/signing/audit_paths.hpp"
@@ -17,7 +15,10 @@ using namespace std::string_view_literals;
 
 namespace {
 
-std::string hex(const Hash& hash) { return fmt::format("{:02x}", fmt::join(hash, "")); }
+std::string hex(const Hash& hash) {
+    return join(
+        hash | std::views::transform([](auto byte) { return std::format("{:02x}", static_cast<unsigned>(byte)); }), "");
+}
 
 // The two definitions of RFC 6962, section 2.1, as they stand there.
 Hash defined_root(std::span<const Hash> leaves) {

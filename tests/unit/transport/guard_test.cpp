@@ -1,9 +1,9 @@
 // Tests the guard, which protects a node's ports by closing connections that exceed a limit.
-#include <fmt/format.h>
 #include <netinet/in.h>
 #include <sys/mman.h>
 
 #include <boost/test/unit_test.hpp>
+#include <format>
 #include <thread>
 
 #include "ring/transport/client_port.hpp"
@@ -257,7 +257,7 @@ BOOST_AUTO_TEST_CASE(a_messages_source_address_is_known_even_after_its_connectio
     {
         zmq::context_t of_reader;  // its end waits until the message is sent
         zmq::socket_t reader{of_reader, zmq::socket_type::dealer};
-        reader.connect(fmt::format("tcp://127.0.0.2:0;127.0.0.1:{}", port.port()));
+        reader.connect(std::format("tcp://127.0.0.2:0;127.0.0.1:{}", port.port()));
         reader.send(zmq::str_buffer("x"), zmq::send_flags::none);
         testing::wait_until([&] { return connections == 1; });
     }

@@ -1,7 +1,7 @@
 // Every refused connection is counted, but each address is logged at most once a minute.
-#include <fmt/format.h>
 
 #include <boost/test/unit_test.hpp>
+#include <format>
 #include <vector>
 
 #include "ring/transport/guard/refusal_log.hpp"
@@ -44,7 +44,7 @@ BOOST_AUTO_TEST_CASE(a_refused_address_is_logged_at_most_once_a_minute) {
 
 BOOST_AUTO_TEST_CASE(at_most_ten_addresses_are_logged_in_any_minute) {
     BOOST_TEST(is_logged("192.0.2.1", 0s));
-    for (int host = 2; host <= 10; ++host) BOOST_TEST(is_logged(fmt::format("192.0.2.{}", host), 59s));
+    for (int host = 2; host <= 10; ++host) BOOST_TEST(is_logged(std::format("192.0.2.{}", host), 59s));
     BOOST_TEST(!is_logged("192.0.2.11", 59s));
     BOOST_TEST(!is_logged("192.0.2.2", 61s));
     BOOST_TEST(is_logged("192.0.2.1", 61s));

@@ -2,7 +2,7 @@
 add_library(fuzzed_parsers OBJECT EXCLUDE_FROM_ALL client_requests.cpp files.cpp http.cpp messages.cpp output_line.cpp
   search.cpp signing.cpp)
 target_link_libraries(fuzzed_parsers PUBLIC extra_streams ring_node ring_extras ring_replication
-  PkgConfig::xxhash fmt::fmt nlohmann_json::nlohmann_json)
+  PkgConfig::xxhash nlohmann_json::nlohmann_json)
 
 if(NOT ANEL_SANITIZE MATCHES fuzzer)
   anel_test(parsers TIER release COMPILES PACKAGES fuzz COMMAND ${PROJECT_SOURCE_DIR}/dev fuzz 60)

@@ -1,5 +1,6 @@
 // Fuzzes sequences of client requests to a node, and the permission checks on them.
-#include <fmt/format.h>
+
+#include <format>
 
 #include "common/files/io/bytes.hpp"
 #include "features/feed/waiting_readers.hpp"
@@ -61,7 +62,7 @@ private:
 
     void request(Step step, ByteReader& input) {
         const auto below = [&](unsigned limit) { return std::uint64_t{input.number<std::uint8_t>()} % limit; };
-        const Connection connection{fmt::format("socket {}", below(3)), {}};
+        const Connection connection{std::format("socket {}", below(3)), {}};
         const auto id = std::array{"tea", "rum", "alice", "alice/1", "alice/2"}[below(5)];
         const Instance instance{1 + below(2)};
         const ClientSequence number{below(16)};

@@ -1,7 +1,6 @@
 #include "client/tools/send/follow/endings.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <linux/magic.h>
 #include <sys/vfs.h>
 
@@ -9,6 +8,7 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
+#include <format>
 #include <ranges>
 
 #include "client/tools/send/follow/log_names.hpp"
@@ -169,7 +169,7 @@ std::optional<std::string> Endings::missing_number(const FollowedFile& file) {
     }
     for (std::uint64_t number = 1; number < *own && (own == 2U || !lower.empty()); ++number) {
         if (!lower.contains(number))
-            return fmt::format("{}.{} is missing", (file.file.path.parent_path() / file.file.log).string(), number);
+            return std::format("{}.{} is missing", (file.file.path.parent_path() / file.file.log).string(), number);
     }
     return std::nullopt;
 }
@@ -214,8 +214,8 @@ void Endings::check_gone(bool is_stopping) {
                                   (!gone.is_overwritten || next->identity == gone.identity);
         const auto lines = state_.durable_lines(key);
         const auto why = gone.is_overwritten
-                             ? fmt::format("{} was truncated or rewritten after line {}", gone.name, lines)
-                             : fmt::format("{} was deleted or moved after being read up to line {}", gone.name, lines);
+                             ? std::format("{} was truncated or rewritten after line {}", gone.name, lines)
+                             : std::format("{} was deleted or moved after being read up to line {}", gone.name, lines);
         if (is_continued || report_if_lasting(key, why, is_stopping)) settle(key);
     }
 }

@@ -1,12 +1,11 @@
 #include "client/tools/send/follow/first_scan.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
+#include <format>
 
 #include "client/tools/send/follow/identity.hpp"
 #include "common/cli/console.hpp"
+#include "common/text/concat.hpp"
 
 namespace anel::command {
 namespace {
@@ -63,7 +62,7 @@ Result<void> skip_lines(LogFiles& files, const SendOptions& options, SendState& 
     }
     if (order.empty()) {
         return refuse_to_guess(
-            fmt::format("--restart-at specifies a line, but {} does not exist", fmt::join(options.follow, " or ")), "",
+            std::format("--restart-at specifies a line, but {} does not exist", join(options.follow, " or ")), "",
             "--restart-at 1 waits for the file");
     }
     std::ranges::sort(order, [&](const auto* one, const auto* other) { return files.is_read_earlier(*one, *other); });
@@ -87,7 +86,7 @@ Result<void> skip_lines(LogFiles& files, const SendOptions& options, SendState& 
 }  // namespace
 
 Result<void> adopt_names(LogFiles& files, const SendOptions& options, SendState& state, const FollowContext& context) {
-    const auto names = escaped_for_state(fmt::format("{}", fmt::join(options.follow, " ")));
+    const auto names = escaped_for_state(join(options.follow, " "));
     if (state.names == names) return {};
     const auto listing = LogFolders{options.follow, context.state_file}.list(Role::rotated);
     if (!state.names.empty() && is_same_log(listing, options, state)) {
@@ -98,7 +97,7 @@ Result<void> adopt_names(LogFiles& files, const SendOptions& options, SendState&
         ANEL_TRY(skip_lines(files, options, state));
     } else {
         return refuse_to_guess(
-            fmt::format("client id '{}' was last used with --follow {}, but this command selects none of those files",
+            std::format("client id '{}' was last used with --follow {}, but this command selects none of those files",
                         state.client_id, state.names),
             "give each log its own --id", "--restart-at 1 sends all of this log");
     }

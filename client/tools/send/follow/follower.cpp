@@ -1,10 +1,8 @@
 #include "client/tools/send/follow/follower.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
 #include <deque>
+#include <format>
 #include <ranges>
 #include <thread>
 
@@ -13,6 +11,7 @@
 #include "client/tools/send/follow/origin.hpp"
 #include "client/tools/send/follow/unread_files.hpp"
 #include "common/cli/console.hpp"
+#include "common/text/concat.hpp"
 
 namespace anel::command {
 namespace {
@@ -41,7 +40,7 @@ public:
     Result<void> catch_up() override {
         scan();
         if (files_.listing().errors.empty() && std::ranges::none_of(files_.listing().files, &LogFile::is_named))
-            context_.warn(fmt::format("{} does not exist yet; waiting for it", fmt::join(options_.follow, " or ")));
+            context_.warn(std::format("{} does not exist yet; waiting for it", join(options_.follow, " or ")));
         has_caught_up_ = true;
         return {};
     }
@@ -289,7 +288,7 @@ private:
             const auto action = is_cut_off ? PartialLine::send : endings_.partial_line_action(file, is_stopping());
             if (action != PartialLine::send) return turn_without_sending(action);
             context_.warn(
-                fmt::format("{}: line {} is cut short because {}. Each part is sent as a separate message", file.name(),
+                std::format("{}: line {} is cut short because {}. Each part is sent as a separate message", file.name(),
                             reader.position().lines + 1,
                             is_cut_off ? "it is followed by NUL bytes" : "the file ends in the middle of it"));
             lines = ANEL_TRY(reader.take_rest(piece_bytes, prefix));
@@ -337,7 +336,7 @@ Result<std::unique_ptr<LineSource>> open_follower(const SendOptions& options, Se
         if (std::filesystem::path{name}.has_filename() && (!exists(status) || is_regular_file(status))) continue;
         return failure(
             ErrorCode::bad_configuration,
-            fmt::format(
+            std::format(
                 "--follow {}: expected a regular file, or a pattern such as 'logs/*.log'; for a pipe use --resume",
                 name));
     }

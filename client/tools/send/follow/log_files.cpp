@@ -1,12 +1,12 @@
 #include "client/tools/send/follow/log_files.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <format>
 #include <ranges>
 
 #include "client/tools/send/follow/identity.hpp"
@@ -83,7 +83,7 @@ void LogFiles::scan() {
     find_oldest_dated();
     if (files_.size() > open_max_ && !std::exchange(has_warned_of_limit_, true)) {
         context_.warn(
-            fmt::format("only {} of {} files can be open at once, so the least active are closed. Lines may be lost if "
+            std::format("only {} of {} files can be open at once, so the least active are closed. Lines may be lost if "
                         "a closed file is deleted; raise the limit on open files (ulimit -n)",
                         open_max_, files_.size()));
     }
@@ -181,7 +181,7 @@ void LogFiles::scan_first() {
     auto old = folders_.list(Role::rotated).files;
     std::erase_if(old, [](const LogFile& file) { return file.role != Role::rotated; });
     if (!old.empty())
-        context_.warn(fmt::format("skipping {} that had already been rotated when this log was first followed",
+        context_.warn(std::format("skipping {} that had already been rotated when this log was first followed",
                                   plural(old.size(), "file")));
     for (const auto& file : old) {
         auto& entry = state_.files.change(add_entry(file));
@@ -327,7 +327,7 @@ Result<void> LogFiles::measure(FollowedFile& file) {
         return {};
     }
     if (has_lost_text)
-        report_loss(fmt::format("{} shrank to {} from {}", file.name(), plural(bytes, "byte"), entry.seen_bytes));
+        report_loss(std::format("{} shrank to {} from {}", file.name(), plural(bytes, "byte"), entry.seen_bytes));
     if (bytes > file.text_bytes) file.changed_at = context_.now();
     if (std::exchange(file.text_bytes, bytes) == 0) file.text_since = file.changed_at;
     if (entry.is_archive || file.file.stamp == entry.closed) return {};

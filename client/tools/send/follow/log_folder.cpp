@@ -1,7 +1,6 @@
 #include "client/tools/send/follow/log_folder.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <fnmatch.h>
 #include <poll.h>
 #include <sys/inotify.h>
@@ -12,6 +11,7 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <format>
 #include <tuple>
 
 #include "client/src/target_of_links.hpp"
@@ -40,10 +40,10 @@ Result<File> open_source_file(const std::filesystem::path& path, int flags, cons
     if (walk.error() == ENOENT) return File{};
     if (walk.error() != 0) return io_failure("read " + path.string(), walk.error());
     if (!walk.may_link_owners_read()) {
-        const auto way = link.empty() ? "" : fmt::format(" (through {})", link.string());
+        const auto way = link.empty() ? "" : std::format(" (through {})", link.string());
         return failure(
             ErrorCode::io_failed,
-            fmt::format(
+            std::format(
                 "{} is skipped: uid {} owns a symbolic link in its path{} but has no permission to read the file",
                 path.string(), walk.link_owners().front().uid, way),
             "remove the link, or make root its owner with chown -h");

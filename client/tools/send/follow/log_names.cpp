@@ -1,10 +1,9 @@
 #include "client/tools/send/follow/log_names.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <format>
 #include <set>
 
 #include "common/text/lines.hpp"
@@ -177,7 +176,7 @@ std::string literal_pattern(std::string_view text) {
     std::string pattern;
     for (const char character : text) {
         if (character == '\\') pattern += "[\\\\]";
-        else if (is_pattern({&character, 1})) pattern += fmt::format("[{}]", character);
+        else if (is_pattern({&character, 1})) pattern += std::format("[{}]", character);
         else pattern += character;
     }
     return pattern;

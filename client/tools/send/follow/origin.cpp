@@ -1,9 +1,8 @@
 #include "client/tools/send/follow/origin.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <bitset>
+#include <format>
 #include <ranges>
 
 #include "client/tools/send/follow/log_names.hpp"
@@ -299,7 +298,7 @@ Result<void> Origins::inherit_from_original(FollowedFile& file, const MatchFacts
     // Compressing a rotated file is normal, so warn about an archive only if its original was already finished and
     // deleted before this run.
     if (own.is_archive == entry(key).is_archive || (entry(key).finished && !files_.was_found(key))) {
-        context_.warn(fmt::format("{} looks like a copy of {}; skipping {} already sent", file.name(), entry(key).name,
+        context_.warn(std::format("{} looks like a copy of {}; skipping {} already sent", file.name(), entry(key).name,
                                   plural(file.search.reader->position().lines, "line")));
     }
     file.holds_back = true;
@@ -376,7 +375,7 @@ Result<void> Origins::warn_if_alike(const FollowedFile& file) {
             if (ANEL_TRY(reader.skip_to(other.counted.bytes)) && reader.position().hash != other.counted.hash) continue;
         }
         context_.warn(
-            fmt::format("{} starts with the same data as {}, but may be a new file. Sending it from the start, so "
+            std::format("{} starts with the same data as {}, but may be a new file. Sending it from the start, so "
                         "lines may be repeated",
                         file.name(), other.name));
         return {};

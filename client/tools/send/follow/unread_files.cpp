@@ -1,8 +1,7 @@
 #include "client/tools/send/follow/unread_files.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "client/tools/send/follow/log_names.hpp"
 
@@ -17,7 +16,7 @@ std::string advice_for(const LogFile& file) {
         file.path.native().find('\'') != name.npos)
         return "add another --follow for it";
     const std::filesystem::path folder = literal_pattern(file.path.parent_path().native());
-    return fmt::format("add --follow '{}'", (folder / pattern_for(name, file.log)).string());
+    return std::format("add --follow '{}'", (folder / pattern_for(name, file.log)).string());
 }
 
 }  // namespace
@@ -51,8 +50,8 @@ void UnreadFiles::check(std::chrono::milliseconds grace) {
     }
     related_since_ = std::move(related);
     for (const auto& [advice, paths] : by_advice) {
-        const auto more = paths.size() > 1 ? fmt::format(" (and {} more)", paths.size() - 1) : "";
-        context_.warn(fmt::format("{}{} is not being followed; if it belongs to this log, {}", std::ranges::min(paths),
+        const auto more = paths.size() > 1 ? std::format(" (and {} more)", paths.size() - 1) : "";
+        context_.warn(std::format("{}{} is not being followed; if it belongs to this log, {}", std::ranges::min(paths),
                                   more, advice));
     }
 }
@@ -63,7 +62,7 @@ void UnreadFiles::check_siblings(const LogFile& renamed) {
         if (file.log != renamed.log || file.path.parent_path() != renamed.path.parent_path() || !is_unread(file) ||
             !is_older(renamed, file) || !differs_only_in_digits(file.path.native(), renamed.path.native()))
             continue;
-        return files_.report_loss(fmt::format("{} is newer than {}, but is not being followed; to send it, {}",
+        return files_.report_loss(std::format("{} is newer than {}, but is not being followed; to send it, {}",
                                               file.path.string(), renamed.path.string(), advice_for(file)));
     }
 }
@@ -78,7 +77,7 @@ std::optional<Error> UnreadFiles::unread_successor() const {
             !differs_only_in_digits(file.path.filename().native(), file.log))
             continue;
         return Error{ErrorCode::io_failed,
-                     fmt::format("the log appears to continue in {}, which was not read", file.path.string()),
+                     std::format("the log appears to continue in {}, which was not read", file.path.string()),
                      "give --follow a pattern that matches all files of this log, and no others"};
     }
     return std::nullopt;

@@ -1,4 +1,5 @@
-#include <fmt/format.h>
+
+#include <format>
 
 #include "common/files/io/file.hpp"
 #include "common/os/clock.hpp"
@@ -24,7 +25,7 @@ Finding check_clock(const std::string& folder) {
     const auto now_us = moment_now().wall_us;
     if (written_us && *written_us - now_us > behind_us) {
         return {Level::warn, "clock", this_machine,
-                fmt::format("is {} s behind the last change of output.txt, so it was set back. This affects only "
+                std::format("is {} s behind the last change of output.txt, so it was set back. This affects only "
                             "plain-text timestamps and session ages. Correct the clock with timedatectl",
                             (*written_us - now_us) / 1'000'000)};
     }

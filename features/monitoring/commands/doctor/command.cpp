@@ -1,9 +1,10 @@
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <format>
 #include <map>
 #include <memory>
+#include <print>
 #include <set>
 
 #include "anel/options.hpp"
@@ -54,7 +55,7 @@ Result<std::vector<Settings>> settings_of(const DoctorOptions& options, const st
         auto asked = read_command_line(arguments, variables);
         if (!asked && std::ranges::count(package_nodes(), variables) > 0)
             asked.error().cause =
-                fmt::format("{} or aneld.env: {}", package_file_of(variables.at("ID")), asked.error().cause);
+                std::format("{} or aneld.env: {}", package_file_of(variables.at("ID")), asked.error().cause);
         all.push_back(ANEL_TRY(std::move(asked)).settings);
     }
     return all;
@@ -69,13 +70,13 @@ doctor::Findings check_package(const Settings& settings) {
     if (here.empty()) return findings;
     if (const auto [count, kept] = count_root_files(settings.data); count > 0) {
         // anel repair skips private files, which the folder's owner could have moved here.
-        const auto cure = kept == 0 ? fmt::format("run anel repair {}", settings.data)
-                                    : fmt::format(
+        const auto cure = kept == 0 ? std::format("run anel repair {}", settings.data)
+                                    : std::format(
                                           "list them with find {0} -user root; if you put all of them there, "
                                           "run chown -R anel:anel {0}",
                                           settings.data);
         findings.push_back({fail, "owner", settings.data,
-                            fmt::format("root owns {} that the nodes cannot use: stop all nodes and {}",
+                            std::format("root owns {} that the nodes cannot use: stop all nodes and {}",
                                         plural(count, "file"), cure)});
     }
     std::map<std::string, std::string> file_of_port;
@@ -84,7 +85,7 @@ doctor::Findings check_package(const Settings& settings) {
         if (here.size() < settings.nodes_expected && std::ranges::count(here, node) == 0)
             findings.push_back(
                 {warn, "settings", file,
-                 fmt::format("this node uses a different data folder ({}), so it is not in this ring; check ANEL_DATA",
+                 std::format("this node uses a different data folder ({}), so it is not in this ring; check ANEL_DATA",
                              node["ANEL_DATA"])});
         if (!node.contains("PORT"))
             findings.push_back(
@@ -92,7 +93,7 @@ doctor::Findings check_package(const Settings& settings) {
         else if (const auto [first, is_new] = file_of_port.emplace(node["PORT"], file); !is_new && node["PORT"] != "0")
             findings.push_back(
                 {fail, "settings", file,
-                 fmt::format("PORT={} is also set in {}; give each node its own port", first->first, first->second)});
+                 std::format("PORT={} is also set in {}; give each node its own port", first->first, first->second)});
     }
     return findings;
 }
@@ -109,7 +110,7 @@ int report(const doctor::Findings& findings, const DoctorOptions& options) {
     for (const auto& [level, what, where, text] : findings) {
         worst = std::max(worst, level);
         list.push_back({{"level", name_of(level)}, {"what", what}, {"where", where}, {"text", text}});
-        if (!options.json) fmt::print("{:<5} {:<13} {}: {}\n", name_of(level), what, where, text);
+        if (!options.json) std::print("{:<5} {:<13} {}: {}\n", name_of(level), what, where, text);
     }
     if (options.json) print_json({{"worst", name_of(worst)}, {"findings", list}});
     return worst == doctor::Level::ok ? exit_success : worst == doctor::Level::warn ? exit_incomplete : exit_fails;
@@ -129,7 +130,7 @@ int run_doctor(const DoctorOptions& options, CheckLedger check_ledger) {
     const auto* settings = &nodes->front();
     if (!settings->ledger.empty() && !options.file_system && check_ledger == nullptr) return needs_extras;
     if (!package_nodes_of(settings->data).empty() && is_denied(settings->data))
-        return fail("doctor", fmt::format("{} belongs to the package's user: run sudo anel doctor", settings->data),
+        return fail("doctor", std::format("{} belongs to the package's user: run sudo anel doctor", settings->data),
                     exit_usage);
     // These two read the caller's credentials, so they come before we act as the folder's owner.
     const auto access = status_access(settings->data, options.key_file);

@@ -1,4 +1,5 @@
-#include <fmt/format.h>
+
+#include <format>
 
 #include "common/text/plural.hpp"
 #include "features/keys/shared_key_files.hpp"
@@ -14,10 +15,10 @@ void check_key_permissions(const std::filesystem::path& path, Findings& findings
     const bool is_mounted = path == secret_ring_key;
     if ((mode & (is_mounted ? 0007U : 0077U)) == 0) return;
     const auto hint = is_mounted ? "mount it with mode 0440 (defaultMode), and the node's group (fsGroup)"
-                                 : fmt::format("chmod 600 {}", path.string());
+                                 : std::format("chmod 600 {}", path.string());
     findings.push_back(
         {Level::warn, "secret key", path.string(),
-         fmt::format(
+         std::format(
              "it has mode {:04o}, so other users can access it: {}. If they may have read it, replace it (security.md)",
              mode & 07777U, hint)});
 }
@@ -33,7 +34,7 @@ void check_shared_keys(const Folders& folders, const SharedKeys& keys, Findings&
     if (const auto changes = key_changes(folders); changes && !changes->empty()) {
         findings.push_back(
             {Level::warn, "client keys", data,
-             fmt::format("{} pending until this folder's node is running and connected to the NATS servers",
+             std::format("{} pending until this folder's node is running and connected to the NATS servers",
                          plural(changes->size(), "key change"))});
     }
 }
@@ -56,7 +57,7 @@ Findings check_secret_key(const std::string& data) {
     } else if (keys_are_needed(*folders).value_or(false) && find_file(own.parent_path() / server_public) &&
                !find_file(server_secret_path(*folders))) {
         findings.push_back({Level::fail, "secret key", data,
-                            fmt::format(".anel/{} is missing, so a node started now would reject all clients: {}",
+                            std::format(".anel/{} is missing, so a node started now would reject all clients: {}",
                                         server_secret, damaged_key_hint(*folders, server_secret))});
     }
     return findings;

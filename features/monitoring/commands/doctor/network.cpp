@@ -1,10 +1,10 @@
-#include <fmt/format.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <format>
 #include <tuple>
 
 #include "common/files/io/folder.hpp"
@@ -58,9 +58,9 @@ Finding check_live_node(const std::string& what, const Registration& at, const N
                 "ring's secret key"};
     }
     if (const auto& why = answer.status->refuses_because) {
-        return {Level::warn, what, at.nodes, fmt::format("{}, not accepting messages: {}", answer.status->state, *why)};
+        return {Level::warn, what, at.nodes, std::format("{}, not accepting messages: {}", answer.status->state, *why)};
     }
-    return {Level::ok, what, at.nodes, fmt::format("{}, version {}", answer.status->state, answer.status->version)};
+    return {Level::ok, what, at.nodes, std::format("{}, version {}", answer.status->state, answer.status->version)};
 }
 
 /// Checks that the expected number of nodes are running on this data folder.
@@ -73,9 +73,9 @@ Finding check_node_count(const Settings& settings, std::size_t running, std::siz
     }
     if (expected == 0) {
         return {Level::ok, "nodes", settings.data,
-                fmt::format("{} running; set ANEL_NODES_EXPECTED to detect missing nodes", running)};
+                std::format("{} running; set ANEL_NODES_EXPECTED to detect missing nodes", running)};
     }
-    const auto text = fmt::format("{} of {} running", running, expected);
+    const auto text = std::format("{} of {} running", running, expected);
     if (running >= expected) return {Level::ok, "nodes", settings.data, text};
     return {Level::warn, "nodes", settings.data,
             text + (settings.ledger.empty()
@@ -94,9 +94,9 @@ Finding check_client_port(const NodeAnswer& answer) {
     const bool serves = accepts_pushes(answer);
     return {
         serves ? Level::ok : Level::warn, "clients", answer.address,
-        fmt::format("node {} {}", answer.status->node,
+        std::format("node {} {}", answer.status->node,
                     serves ? "takes messages"
-                           : fmt::format("not accepting messages: {}", answer.status->refuses_because.value_or("-")))};
+                           : std::format("not accepting messages: {}", answer.status->refuses_because.value_or("-")))};
 }
 
 /// Checks that the nodes and this program are from the same build.
@@ -119,11 +119,11 @@ std::optional<Finding> check_client_keys(const Settings& settings, const std::st
     if (usable < std::ssize(*clients)) {
         return Finding{
             Level::warn, "client keys", data,
-            fmt::format("only {} of {} can be used; see anel key list for details", usable, clients->size())};
+            std::format("only {} of {} can be used; see anel key list for details", usable, clients->size())};
     }
     if (usable > 0) {
         return Finding{Level::ok, "client keys", data,
-                       fmt::format("only clients with a key are served; keys: {}", clients->size())};
+                       std::format("only clients with a key are served; keys: {}", clients->size())};
     }
     if (keys_are_needed(*folders).value_or(true))
         return Finding{Level::warn, "client keys", data, no_client_keys_warning};
@@ -161,7 +161,7 @@ Findings check_ports(const Settings& settings, const std::optional<std::string>&
         } else {
             findings.push_back(
                 {Level::fail, what, where,
-                 fmt::format("{}: stop the program that uses it (ss -ltnp shows which), or choose another port",
+                 std::format("{}: stop the program that uses it (ss -ltnp shows which), or choose another port",
                              problem)});
         }
     };
@@ -173,8 +173,8 @@ Findings check_ports(const Settings& settings, const std::optional<std::string>&
     if (auto keys = check_client_keys(settings, listens_at)) findings.push_back(std::move(*keys));
     const auto& links = settings.link_ports;
     if (links.first != 0 && links.last - links.first + 1U < link_ports_per_node) {
-        findings.push_back({Level::warn, "link ports", fmt::format("{}-{}", links.first, links.last),
-                            fmt::format("too few, because old links keep their ports for a while; widen "
+        findings.push_back({Level::warn, "link ports", std::format("{}-{}", links.first, links.last),
+                            std::format("too few, because old links keep their ports for a while; widen "
                                         "ANEL_LINK_PORTS to at least {} ports per node",
                                         link_ports_per_node)});
     }
@@ -190,7 +190,7 @@ Findings check_network(const std::vector<Settings>& nodes, const std::vector<std
     const auto& living = running.living;
     // In a multi-machine ring, the node's id and its peers are known only if the local node has responded.
     const bool knows_all = settings.ledger.empty() || running.is_from_own_node;
-    const auto name = [&](NodeId node) { return knows_all ? fmt::format("node {}", node.value) : "this node"; };
+    const auto name = [&](NodeId node) { return knows_all ? std::format("node {}", node.value) : "this node"; };
     auto findings = check_ports(settings, running.own ? std::optional{name(*running.own)} : std::nullopt);
     for (const auto& other : std::span{nodes}.subspan(1)) {
         const bool runs = other.id && living.contains(*other.id);

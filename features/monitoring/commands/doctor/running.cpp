@@ -1,8 +1,7 @@
 #include "features/monitoring/commands/doctor/running.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "common/text/lines.hpp"
 #include "features/command_support/chosen_ring.hpp"
@@ -15,7 +14,7 @@ namespace {
 std::optional<NodeId> running_of(const Settings& settings, const Registrations& living) {
     if (settings.id) return living.contains(*settings.id) ? settings.id : std::nullopt;
     const auto found = std::find_if(living.begin(), living.end(), [&](const auto& node) {
-        return settings.port != 0 && node.second.clients.ends_with(fmt::format(":{}", settings.port));
+        return settings.port != 0 && node.second.clients.ends_with(std::format(":{}", settings.port));
     });
     return found == living.end() ? std::nullopt : std::optional{found->first};
 }
@@ -53,7 +52,7 @@ RunningNodes ask_running(const Settings& settings, int timeout_ms) {
 
 void repeat_warnings(const NodeAnswer& answer, Findings& findings) {
     if (!answer.status) return;
-    const auto what = fmt::format("node {} says", answer.status->node);
+    const auto what = std::format("node {} says", answer.status->node);
     for (const auto& line : answer.status->warnings) {
         if (std::ranges::find(findings, line, &Finding::text) != findings.end()) continue;
         findings.push_back({Level::warn, what, answer.address, line});

@@ -1,6 +1,6 @@
-#include <fmt/format.h>
 
 #include <cerrno>
+#include <format>
 
 #include "common/files/data_folder/folder_errors.hpp"
 #include "common/files/data_folder/power_cut_risk.hpp"
@@ -34,7 +34,7 @@ std::string file_system_named(std::uint32_t magic) {
         case 0x794c7630: return "overlayfs";
         case 0x2fc12fc1: return "zfs";
         case 0xf2f52010: return "f2fs";
-        default: return fmt::format("file system {:#x}", magic);
+        default: return std::format("file system {:#x}", magic);
     }
 }
 
@@ -43,7 +43,7 @@ Finding kind_of(const std::string& folder, const Folders& folders) {
     const auto status = folders.data.status();
     if (!type || !status) return {Level::fail, "volume", folder, (type ? status.error() : type.error()).message()};
     const auto owner =
-        fmt::format("{}, owner uid {}, mode {:o}", file_system_named(*type), status->owner, status->mode & 07777U);
+        std::format("{}, owner uid {}, mode {:o}", file_system_named(*type), status->owner, status->mode & 07777U);
     return {Level::ok, "volume", folder, owner};
 }
 
@@ -56,18 +56,18 @@ Finding free_space_of(const std::string& folder, const Folders& folders, const S
         return {Level::fail, "space", folder, explain(folders, {}, EDQUOT).error().message()};
     }
     const std::uint64_t bytes = volume->free_bytes;
-    const auto free = fmt::format("{} MiB free", bytes / mib);
+    const auto free = std::format("{} MiB free", bytes / mib);
     if (bytes < free_bytes_min) {
         return {Level::fail, "space", folder, free + ": free some space; a node may refuse to start"};
     }
     // Some file systems, such as btrfs, allocate inodes dynamically and report 0.
     if (volume->inodes != 0 && volume->free_inodes < free_files_min) {
         return {Level::fail, "space", folder,
-                fmt::format("only {} can be created; delete some files", plural(volume->free_inodes, "more file"))};
+                std::format("only {} can be created; delete some files", plural(volume->free_inodes, "more file"))};
     }
     if (bytes < free_segments_min * settings.node.segment_bytes) {
         return {Level::warn, "space", folder,
-                fmt::format("{}, less than {} journal segments (ANEL_SEGMENT_BYTES): free some space soon", free,
+                std::format("{}, less than {} journal segments (ANEL_SEGMENT_BYTES): free some space soon", free,
                             free_segments_min)};
     }
     return {Level::ok, "space", folder, free};
@@ -88,7 +88,7 @@ Finding without_ledger(const std::string& folder, const Folders& folders) {
     if (!output || !size) return {Level::fail, "ledger", folder, (output ? size.error() : output.error()).message()};
     if (*size > 0) {
         return {Level::fail, "ledger", folder,
-                fmt::format("none, but {} has {}. If .anel was moved, move it back. Otherwise, move the file away, or "
+                std::format("none, but {} has {}. If .anel was moved, move it back. Otherwise, move the file away, or "
                             "keep its text with anel repair --adopt {}; either way, the new ring will have no keys",
                             output_name, plural(*size, "byte"), folder)};
     }

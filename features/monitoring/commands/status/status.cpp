@@ -1,16 +1,16 @@
 // `anel status`: asks every node for its status, once or repeatedly.
-#include <fmt/chrono.h>
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
+#include <format>
 #include <memory>
+#include <print>
 #include <utility>
 
+#include "common/base/print_error.hpp"
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
@@ -18,6 +18,7 @@
 #include "common/os/address.hpp"
 #include "common/protocol/endpoint.hpp"
 #include "common/protocol/limits.hpp"
+#include "common/text/concat.hpp"
 #include "common/text/lines.hpp"
 #include "features/command_support/chosen_ring.hpp"
 #include "features/command_support/this_machine.hpp"
@@ -89,7 +90,7 @@ public:
     void draw(const std::vector<NodeAnswer>& answers, std::time_t time) {
         const auto health = health_of(answers);
         const auto table = table_of(answers);
-        if (terminal_ && lines_ > 0) fmt::print("\x1b[{}A\r", lines_);
+        if (terminal_ && lines_ > 0) std::print("\x1b[{}A\r", lines_);
         print_line(table.front(), nullptr);
         for (std::size_t node = 0; node < answers.size(); ++node) {
             print_line(table[node + 1], is_serving(answers[node]) ? nullptr : answers[node].status ? yellow : red);
@@ -97,14 +98,14 @@ public:
         for (auto line = answers.size() + 1; line < table.size(); ++line) {
             print_line(table[line], table[line].starts_with("warning") ? yellow : nullptr);
         }
-        print_line(
-            fmt::format("ring: {}{}   {} messages/s   {:%H:%M:%S} UTC", name_of(health),
-                        two_rings_of(answers).empty() ? "" : " (two rings)", next_rate(answers), fmt::gmtime(time)),
-            health == Health::healthy    ? green
-            : health == Health::degraded ? yellow
-                                         : red);
-        if (!terminal_) fmt::print("\n");
-        else if (table.size() + 1 < lines_) fmt::print("\x1b[J");  // clears the rest of a longer frame
+        print_line(std::format("ring: {}{}   {} messages/s   {:%H:%M:%S} UTC", name_of(health),
+                               two_rings_of(answers).empty() ? "" : " (two rings)", next_rate(answers),
+                               std::chrono::sys_seconds{std::chrono::seconds{time}}),
+                   health == Health::healthy    ? green
+                   : health == Health::degraded ? yellow
+                                                : red);
+        if (!terminal_) std::print("\n");
+        else if (table.size() + 1 < lines_) std::print("\x1b[J");  // clears the rest of a longer frame
         lines_ = table.size() + 1;
     }
 
@@ -120,7 +121,7 @@ private:
         const std::chrono::duration<double> passed = now - std::exchange(drawn_at_, now);
         // The sequence can decrease if the most up-to-date nodes stop responding.
         if (!before || sequence_ < before || passed.count() <= 0) return "-";
-        return fmt::format("{:.0f}", static_cast<double>(*sequence_ - *before) / passed.count());
+        return std::format("{:.0f}", static_cast<double>(*sequence_ - *before) / passed.count());
     }
 
     void print_line(std::string line, const char* colour) const {
@@ -132,7 +133,7 @@ private:
             if (colour != nullptr && output_has_colors()) line = colour + line + "\x1b[0m";
             line += "\x1b[K";  // clears any leftover text from the previous frame
         }
-        fmt::print("{}\n", line);
+        std::print("{}\n", line);
     }
 
     bool terminal_ = output_is_terminal();
@@ -206,7 +207,7 @@ bool has_other_token(const NodeAnswer& node, const std::string& data, const Http
     std::error_code ignored;
     if (!node.status->is_replicated || std::filesystem::exists(file.secret, ignored)) return false;
     return std::ranges::none_of(RegisterFiles::living_in(data), [&](const auto& own) {
-        return fmt::format("{:016x}", own.second.incarnation.value) == node.status->incarnation;
+        return std::format("{:016x}", own.second.incarnation.value) == node.status->incarnation;
     });
 }
 
@@ -220,17 +221,16 @@ int print_pages(const StatusOptions& options, const std::vector<NodeAnswer>& ans
         const auto port = answer.status ? answer.status->http_port : 0;
         if (port == 0) continue;
         if (has_other_token(answer, options.data(), file)) {
-            fmt::print(stderr,
-                       "anel status: node {} has its own token; for its link, run this command on its machine\n",
-                       answer.status->node);
+            print_error("anel status: node {} has its own token; for its link, run this command on its machine\n",
+                        answer.status->node);
             continue;
         }
         const auto& bind = answer.status->http_bind;
         const auto host =
             is_any_host(bind) ? parse_endpoint(answer.address).value_or(Endpoint{}).host : host_nearby(bind);
-        links.push_back(fmt::format("http://{}/{}?token={}", to_text(Endpoint{host, static_cast<std::uint16_t>(port)}),
+        links.push_back(std::format("http://{}/{}?token={}", to_text(Endpoint{host, static_cast<std::uint16_t>(port)}),
                                     options.search ? "search" : "", *token));
-        if (!options.json) fmt::print("{}\n", links.back().get<std::string>());
+        if (!options.json) std::print("{}\n", links.back().get<std::string>());
     }
     if (options.json) print_json({{"pages", links}});
     if (!links.empty()) return exit_success;
@@ -243,9 +243,9 @@ int print_pages(const StatusOptions& options, const std::vector<NodeAnswer>& ans
 /// directly.
 std::string warnings_of(const std::vector<NodeAnswer>& answers, const std::string& data) {
     std::string lines;
-    for (const auto& risk : risks_of(answers)) lines += fmt::format("warning: {}\n", risk);
+    for (const auto& risk : risks_of(answers)) lines += std::format("warning: {}\n", risk);
     if (std::ranges::any_of(answers, [](const NodeAnswer& one) { return one.status.has_value(); })) return lines;
-    for (const auto& warning : key_warnings_in(data)) lines += fmt::format("warning: {}\n", warning);
+    for (const auto& warning : key_warnings_in(data)) lines += std::format("warning: {}\n", warning);
     return lines;
 }
 
@@ -272,7 +272,7 @@ int run(const StatusOptions& options) {
     const auto health = health_of(answers);
     if (options.json) print_json(answers_as_json(answers, health));
     else
-        fmt::print("{}\n{}ring: {}\n", fmt::join(table_of(answers), "\n"),
+        std::print("{}\n{}ring: {}\n", join(table_of(answers), "\n"),
                    two_rings_of(answers) + warnings_of(answers, options.data()), name_of(health));
     return options.healthy && all_serve(*ring, answers) ? exit_success : exit_code_of(health);
 }

@@ -1,12 +1,11 @@
 #include "features/monitoring/commands/status/status_view.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 #include <set>
 
+#include "common/text/concat.hpp"
 #include "common/text/plural.hpp"
 #include "ring/core/ledger.hpp"
 #include "ring/core/version.hpp"
@@ -26,7 +25,7 @@ std::string difference_of(const NodeAnswer& one, const NodeAnswer& other) {
     if (!one.status || !other.status) return {};
     const auto& ledger = one.status->ledger;
     if (other.status->ledger != ledger) {
-        return fmt::format(
+        return std::format(
             "two rings: {} has ledger {} in {}, and {} has ledger {} in {}. Remove the address that is not part of "
             "your ring, or correct that node's ANEL_DATA or ANEL_LEDGER\n",
             one.address, ledger, one.status->data, other.address, other.status->ledger, other.status->data);
@@ -34,12 +33,12 @@ std::string difference_of(const NodeAnswer& one, const NodeAnswer& other) {
     // Report two rings only if neither node lists the other as a member. If just one does, a join is in progress.
     if (!excludes_node(*one.status, *other.status) || !excludes_node(*other.status, *one.status)) return {};
     if (one.status->folder_round) {  // a replicated ledger
-        return fmt::format(
+        return std::format(
             "two rings: {} and {} have not found each other. If this persists, check the network between them, "
             "that they use the same NATS cluster, and that each server has a route to every other one\n",
             one.address, other.address);
     }
-    return fmt::format(
+    return std::format(
         "two rings: {} and {} both write ledger {} independently. If this persists, one ring is running on a copy of "
         "the data folder. Stop its nodes, but keep its folder, which may contain messages that exist nowhere else\n",
         one.address, other.address, ledger);
@@ -53,10 +52,10 @@ bool are_far_apart(std::int64_t one_s, std::int64_t other_s) {
 std::string clock_warning(const NodeAnswer& answer) {
     if (!are_far_apart(answer.clock_ahead_s, 0)) return {};
     const auto minutes = (std::abs(answer.clock_ahead_s) + 30) / 60;
-    const auto far = minutes < 120       ? fmt::format("{} minutes", minutes)
-                     : minutes < 48 * 60 ? fmt::format("{} hours", (minutes + 30) / 60)
-                                         : fmt::format("{} days", (minutes + 12 * 60) / (24 * 60));
-    return fmt::format(
+    const auto far = minutes < 120       ? std::format("{} minutes", minutes)
+                     : minutes < 48 * 60 ? std::format("{} hours", (minutes + 30) / 60)
+                                         : std::format("{} days", (minutes + 12 * 60) / (24 * 60));
+    return std::format(
         "its clock is {} {} this machine's, which affects message timestamps; check both clocks (timedatectl)", far,
         answer.clock_ahead_s > 0 ? "ahead of" : "behind");
 }
@@ -124,15 +123,15 @@ static std::vector<std::string> warning_lines(const std::vector<NodeAnswer>& ans
     for (const auto& answer : answers) {
         if (!answer.status) continue;
         if (answer.status->is_operational() && answer.status->misses_nodes()) {
-            const auto line = fmt::format("warning: the ring has {} of {} nodes; run anel doctor to find out why",
+            const auto line = std::format("warning: the ring has {} of {} nodes; run anel doctor to find out why",
                                           answer.status->members.size(), answer.status->nodes_expected);
             if (reported.insert(line).second) lines.push_back(line);
         }
         for (const auto& line : answer.status->warnings) {
-            if (reported.insert(line).second) lines.push_back(fmt::format("warning: {}: {}", answer.address, line));
+            if (reported.insert(line).second) lines.push_back(std::format("warning: {}: {}", answer.address, line));
         }
         if (const auto line = clock_warning(answer); !line.empty()) {
-            lines.push_back(fmt::format("warning: {}: {}", answer.address, line));
+            lines.push_back(std::format("warning: {}: {}", answer.address, line));
         }
     }
     return lines;
@@ -143,12 +142,12 @@ std::string versions_of(const std::vector<NodeAnswer>& answers) {
     for (const auto& answer : answers) {
         const auto& status = answer.status;
         if (!status || status->version.empty()) continue;
-        builds[version_text(status->version, status->commit)].push_back(fmt::format("node {}", status->node));
+        builds[version_text(status->version, status->commit)].push_back(std::format("node {}", status->node));
     }
     if (builds.size() == 1) return {};
     std::vector<std::string> parts;
-    for (const auto& [build, users] : builds) parts.push_back(fmt::format("{}: {}", build, fmt::join(users, ", ")));
-    return fmt::to_string(fmt::join(parts, "; "));
+    for (const auto& [build, users] : builds) parts.push_back(std::format("{}: {}", build, join(users, ", ")));
+    return join(parts, "; ");
 }
 
 /// Returns a single line if all nodes have the same settings. In a multi-machine ring, the settings can differ between
@@ -160,7 +159,7 @@ static std::vector<std::string> settings_lines(const std::vector<NodeAnswer>& an
         if (!answer.status || !answer.status->settings_summary) continue;
         const auto& summary = *answer.status->settings_summary;
         summaries.insert(summary);
-        lines.push_back(fmt::format("output at {}: {}", answer.address, summary));
+        lines.push_back(std::format("output at {}: {}", answer.address, summary));
     }
     return summaries.size() == 1 ? std::vector{"output: " + *summaries.begin()} : lines;
 }
@@ -179,10 +178,10 @@ static std::string mode_line(const std::vector<NodeAnswer>& answers) {
     if (mode.empty()) return "";
     if (mode == "fast" || fast.empty()) return "mode: " + mode;
     if (strict.empty()) strict.emplace_back("another node");
-    return fmt::format(
+    return std::format(
         "mode: strict, because the settings differ (strict: {}; fast: {}); fast mode needs ANEL_MODE=fast on every "
         "node",
-        fmt::join(strict, ","), fmt::join(fast, ","));
+        join(strict, ","), join(fast, ","));
 }
 
 using SecondsField = std::optional<std::uint64_t> ReportedStatus::*;
@@ -199,9 +198,9 @@ static std::optional<std::uint64_t> smallest_of(const std::vector<NodeAnswer>& a
 
 static std::string rounded_age(std::uint64_t age_seconds) {
     for (const auto& [seconds, unit] : {std::pair{86'400U, "days"}, {3'600U, "h"}, {60U, "min"}}) {
-        if (age_seconds >= 2 * seconds) return fmt::format("{} {}", age_seconds / seconds, unit);
+        if (age_seconds >= 2 * seconds) return std::format("{} {}", age_seconds / seconds, unit);
     }
-    return fmt::format("{} s", age_seconds);
+    return std::format("{} s", age_seconds);
 }
 
 /// Describes the most recent backup or upload across all nodes. Returns an empty string if there is none.
@@ -209,7 +208,7 @@ static std::string age_line(const std::vector<NodeAnswer>& answers, std::string_
     constexpr std::uint64_t never_seconds = std::uint64_t{50} * 365 * 86'400;  // the recorded time is 0
     const auto newest = smallest_of(answers, age);
     if (!newest) return {};
-    return fmt::format("last {}: {}", what, *newest > never_seconds ? "never" : rounded_age(*newest) + " ago");
+    return std::format("last {}: {}", what, *newest > never_seconds ? "never" : rounded_age(*newest) + " ago");
 }
 
 /// Lists the named readers once per data folder. In a multi-machine ring, each node has its own readers.
@@ -222,7 +221,7 @@ static std::vector<std::string> reader_lines(const std::vector<NodeAnswer>& answ
         for (const auto& reader : answer.status->readers) {
             const auto who = reader.name + where;
             if (!reported.insert(who).second) continue;
-            lines.push_back(fmt::format("reader {}{}: {} behind, after sequence {}", who,
+            lines.push_back(std::format("reader {}{}: {} behind, after sequence {}", who,
                                         reader.backup ? ", the backup in " + *reader.backup : "",
                                         plural(reader.behind, "message"), reader.sequence));
         }
@@ -246,17 +245,17 @@ std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {
     constexpr std::string_view row = "{:<{}}{:>4}  {:<12}{:<8}{:>6}  {:<11}{:>11}  {:<7}{:>8}";
     std::size_t width = 8;
     for (const auto& answer : answers) width = std::max(width, answer.address.size() + 1);
-    std::vector lines{fmt::format(row, "ADDRESS", width, "NODE", "STATE", "PUSHES", "EPOCH", "MEMBERS", "SEQUENCE",
+    std::vector lines{std::format(row, "ADDRESS", width, "NODE", "STATE", "PUSHES", "EPOCH", "MEMBERS", "SEQUENCE",
                                   "HOLDER", "PENDING")};
     for (const auto& answer : answers) {
         if (!answer.status) {
-            lines.push_back(fmt::format("{:<{}}{:>4}  {}", answer.address, width, "-", answer.problem));
+            lines.push_back(std::format("{:<{}}{:>4}  {}", answer.address, width, "-", answer.problem));
             continue;
         }
         const auto& status = *answer.status;
         const auto yes_or_no = [](bool value) { return value ? "yes" : "no"; };
-        const auto members = status.members.empty() ? "-" : fmt::to_string(fmt::join(status.members, ","));
-        lines.push_back(fmt::format(row, answer.address, width, status.node, status.state,
+        const auto members = status.members.empty() ? "-" : join(status.members, ",");
+        lines.push_back(std::format(row, answer.address, width, status.node, status.state,
                                     yes_or_no(status.taking_pushes), status.epoch, members, status.sequence,
                                     status.holder && status.parked ? "parked" : yes_or_no(status.holder),
                                     status.pending_messages));

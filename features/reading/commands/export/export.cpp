@@ -1,17 +1,19 @@
 // Exports rotated output files as rows.
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sys/inotify.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <format>
 #include <functional>
 #include <optional>
+#include <print>
 #include <set>
 #include <tuple>
 #include <utility>
 
 #include "common/base/file_watch.hpp"
+#include "common/base/print_error.hpp"
 #include "common/cli/console.hpp"
 #include "common/cli/print_json.hpp"
 #include "common/files/users/privilege.hpp"
@@ -58,7 +60,7 @@ public:
         if (rotation.bytes != 0 || rotation.seconds != 0) return {};
         return read_failure(
             ReadFault::unreadable,
-            fmt::format(
+            std::format(
                 "nothing was exported, because this log never rotates by itself, and output.txt "
                 "has all its messages. Run anel rotate {} first, while its ring is running, or use anel read --json",
                 shell_word(flags_.folder)));
@@ -66,17 +68,16 @@ public:
 
     void print_remaining() const {
         if (is_new_target_ && bounds_.oldest.value > 1) {
-            fmt::print(stderr, "anel export: skipped messages whose files were removed: {}\n",
-                       sequences_text({1}, {bounds_.oldest.value - 1}));
+            print_error("anel export: skipped messages whose files were removed: {}\n",
+                        sequences_text({1}, {bounds_.oldest.value - 1}));
         }
         const Sequence first = manifest_.back().base_sequence.next();
         if (first <= bounds_.end) {
-            fmt::print(stderr, "anel export: not exported until output.txt is rotated (anel rotate): {}\n",
-                       sequences_text(first, bounds_.end));
+            print_error("anel export: not exported until output.txt is rotated (anel rotate): {}\n",
+                        sequences_text(first, bounds_.end));
         }
         if (bounds_.unnumbered_bytes > 0) {
-            fmt::print(
-                stderr,
+            print_error(
                 "anel export: left out: {} of text without sequence numbers, which a restore or repair had kept\n",
                 plural(bounds_.unnumbered_bytes, "byte"));
         }
@@ -110,7 +111,7 @@ private:
             const auto name = target_.path_of(file).filename().string();
 
             if (flags_.json) print_json_line({{"file", name}, {"rows", rows}});
-            else fmt::print("{}: {}\n", name, plural(rows, "row"));
+            else std::print("{}: {}\n", name, plural(rows, "row"));
             std::fflush(stdout);
         }
         return {};
@@ -178,7 +179,7 @@ private:
             if (!entry && is_away(file)) return {};  // retention has removed the index, too
             if (!entry) {
                 return read_failure(ReadFault::damaged,
-                                    fmt::format("{} cannot be checked, because {} lacks sequence {}. To continue, "
+                                    std::format("{} cannot be checked, because {} lacks sequence {}. To continue, "
                                                 "restore the index or specify a new folder",
                                                 name, index_name(file), last.value));
             }
@@ -192,7 +193,7 @@ private:
         const auto first = manifest_.file(std::min(file, manifest_.back().number)).base_sequence.next();
         return read_failure(
             ReadFault::other_history,
-            fmt::format(
+            std::format(
                 "{} has rows that {} does not have, starting at or before sequence {}. Either the rows are from "
                 "another ring or another filter, or a backup was restored after the export. To continue, specify a new "
                 "folder",
@@ -263,7 +264,7 @@ private:
 
     [[nodiscard]] std::unexpected<ReadError> with_resume_hint(ReadError error, std::uint64_t file) const {
         if (error.fault == ReadFault::removed || error.fault == ReadFault::damaged) {
-            error.text += fmt::format(". To continue without {}, create an empty file {}", rotated_name(file),
+            error.text += std::format(". To continue without {}, create an empty file {}", rotated_name(file),
                                       target_.path_of(file).string());
         }
         return std::unexpected{std::move(error)};

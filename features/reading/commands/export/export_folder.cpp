@@ -1,8 +1,8 @@
 #include "features/reading/commands/export/export_folder.hpp"
 
-#include <fmt/format.h>
 #include <unistd.h>
 
+#include <format>
 #include <utility>
 
 #include "common/files/io/durable_file.hpp"
@@ -14,7 +14,7 @@ namespace anel::command {
 Result<ExportFolder> ExportFolder::open(const std::filesystem::path& path, RowFormat format) {
     ANEL_TRY(add_target_folder(path));
     const auto refuse = [&](const std::string& why) {
-        return failure(ErrorCode::bad_configuration, fmt::format("{}: {}", path.string(), why));
+        return failure(ErrorCode::bad_configuration, std::format("{}: {}", path.string(), why));
     };
     const auto folder = Folder::create(path);
     if (!folder) return refuse(reason_of(folder.error()));
@@ -41,7 +41,7 @@ Result<std::uint64_t> ExportFolder::newest() const {
 Result<bool> ExportFolder::has_line(std::uint64_t file, std::string_view begin) const {
     constexpr std::uint64_t step = 1024 * 1024;
     const auto rows = ANEL_TRY(folder_.open_file(name_of(file)));
-    const auto wanted = fmt::format("\n{}", begin);
+    const auto wanted = std::format("\n{}", begin);
     Bytes part(step + wanted.size());
     // Search backward, because callers look for the last line.
     for (std::uint64_t at = ANEL_TRY(rows.status()).bytes; at > 0;) {

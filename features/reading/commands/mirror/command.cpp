@@ -1,8 +1,8 @@
 // `anel mirror`: keeps a copy of the output in another folder.
-#include <fmt/format.h>
 
 #include <memory>
 
+#include "common/base/print_error.hpp"
 #include "common/cli/console.hpp"
 #include "features/reading/commands/commands.hpp"
 #include "features/reading/commands/mirror/mirror.hpp"
@@ -21,7 +21,7 @@ struct MirrorFlags {
 
 int run_mirror(const MirrorFlags& flags) {
     catch_signals();
-    const auto warn = [](const std::string& text) { fmt::print(stderr, "anel mirror: {}\n", text); };
+    const auto warn = [](const std::string& text) { print_error("anel mirror: {}\n", text); };
     if (const auto usable = open_folder_to_read(flags.folder).and_then(check_folder_version); !usable)
         return fail("mirror", usable.error());
     const auto mirror = Mirror::open(flags.folder, flags.target, warn);

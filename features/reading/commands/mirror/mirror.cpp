@@ -1,10 +1,10 @@
 #include "features/reading/commands/mirror/mirror.hpp"
 
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <format>
 
 #include "common/base/format_version.hpp"
 #include "common/files/io/durable_file.hpp"
@@ -24,7 +24,7 @@ constexpr std::uint64_t update_bytes_max = 64 * chunk_bytes;
 constexpr std::uint64_t unsaved_bytes_max = 4 * chunk_bytes;
 
 std::unexpected<Error> refuse_target(const std::filesystem::path& target, std::string_view why) {
-    return failure(ErrorCode::bad_configuration, fmt::format("{}: {}", target.string(), why));
+    return failure(ErrorCode::bad_configuration, std::format("{}: {}", target.string(), why));
 }
 
 }  // namespace
@@ -41,7 +41,7 @@ Result<std::unique_ptr<Mirror>> Mirror::open(const std::filesystem::path& folder
     auto locked = std::move(*created);
     if (const auto writable = locked.check_access(".", W_OK); !writable)
         return refuse_target(target,
-                             fmt::format("uid {} cannot write there: {}", ::getuid(), reason_of(writable.error())));
+                             std::format("uid {} cannot write there: {}", ::getuid(), reason_of(writable.error())));
     if (ANEL_TRY(locked.status()).is_same_as(find_file(folder).value_or(FileStatus{}))) {
         return refuse_target(target, "this is the data folder itself; specify a different folder for the mirror");
     }
@@ -57,7 +57,7 @@ Result<void> Mirror::check_target() const {
     const auto own = ANEL_TRY(target_.status());
     if (find_file(path_).value_or(FileStatus{}).inode != own.inode)
         return refuse_target(path_, "the folder was removed or replaced");
-    if (!ANEL_TRY(target_.has(fmt::format("{}/ledger", ledger_folder)))) return {};
+    if (!ANEL_TRY(target_.has(std::format("{}/ledger", ledger_folder)))) return {};
     return refuse_target(path_, "this folder has a ledger of its own; specify a different folder for the mirror");
 }
 
@@ -76,7 +76,7 @@ Result<std::optional<Mirror::State>> Mirror::load() {
 
 Result<void> Mirror::save() {
     if (state_ && state_->bytes > 0) ANEL_TRY(sync_output());
-    const auto text = state_ ? fmt::format("{} {} {}\n", to_text(state_->cursor), state_->file, state_->bytes) : "";
+    const auto text = state_ ? std::format("{} {} {}\n", to_text(state_->cursor), state_->file, state_->bytes) : "";
     ANEL_TRY(replace_file(target_, mirror_state_name, state_format.first_line() + text));
     saved_bytes_ = state_ ? state_->bytes : 0;
     return {};
@@ -136,13 +136,13 @@ Result<void> Mirror::set_aside(std::string_view why) {
     if (names.empty()) return {};
     std::string aside;
     for (int number = 1; aside.empty() || ANEL_TRY(target_.has(aside)); ++number) {
-        aside = fmt::format("earlier.{}", number);
+        aside = std::format("earlier.{}", number);
     }
     ANEL_TRY(target_.add_folder(aside));
     ANEL_TRY(target_.sync());
     const auto into = ANEL_TRY(target_.open_folder(aside));
     for (const auto& name : names) ANEL_TRY(target_.move(name, into));
-    warn_(fmt::format("the text in {} {}; it was moved to {}, and the mirror is starting over", path_.string(), why,
+    warn_(std::format("the text in {} {}; it was moved to {}, and the mirror is starting over", path_.string(), why,
                       (path_ / aside).string()));
     ANEL_TRY(into.sync());
     return target_.sync();
@@ -237,7 +237,7 @@ Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string
         if (there != text) return Copied::differs;
     }
     if (right < wanted && !ANEL_TRY(output.is_removed(file))) {
-        warn_(fmt::format(
+        warn_(std::format(
             "{} is truncated or damaged in the data folder, so its copy has only {} of {} bytes: run anel verify",
             output.name_of(file), right, wanted));
     }

@@ -1,12 +1,11 @@
 #include "features/reading/commands/read/count_rows.hpp"
 
-#include <fmt/compile.h>
-#include <fmt/format.h>
-
 #include <array>
+#include <format>
 #include <iterator>
 
 #include "common/cli/console.hpp"
+#include "common/text/concat.hpp"
 #include "common/text/escape.hpp"
 #include "features/reading/commands/csv_cell.hpp"
 #include "features/reading/commands/field_rows.hpp"
@@ -18,16 +17,19 @@ void append_json_row(std::string& rows, const ValueCount& count) {
     rows += '{';
     if (count.value) append_json_member(rows, "value", *count.value);
     else rows += R"("value":null)";
-    rows += fmt::format(FMT_COMPILE(",\"messages\":{},\"bytes\":{}}}\n"), count.messages, count.bytes);
+    append_parts(rows, R"(,"messages":)", count.messages, R"(,"bytes":)", count.bytes, "}\n");
 }
 
 void append_csv_row(std::string& rows, const ValueCount& count) {
     if (count.value) (count.is_string ? append_exact_cell : append_literal_cell)(rows, *count.value);
-    rows += fmt::format(FMT_COMPILE(",{},{}\n"), count.messages, count.bytes);
+    append_parts(rows, ",", count.messages, ",", count.bytes, "\n");
 }
 
 void append_table_row(std::string& rows, const ValueCount& count) {
-    rows += fmt::format(FMT_COMPILE("{:>10}  {:>13}  "), count.messages, count.bytes);
+    for (const auto& [number, width] : {std::pair{count.messages, 10UZ}, std::pair{count.bytes, 13UZ}}) {
+        const auto digits = std::to_string(number);
+        rows.append(width - std::min(width, digits.size()), ' ').append(digits) += "  ";
+    }
     const auto value = count.value.value_or("(none)");
     // Quotation marks show blank space, and keep a value from looking like the row for messages without one.
     const bool is_quoted = count.value && (value.empty() || value.find_first_of("(\" ") == 0 || value.ends_with(' '));
@@ -45,7 +47,7 @@ std::string count_rows(const std::string& field, std::span<const ValueCount* con
         rows = csv_header(std::array<std::string, 3>{field, "messages", "bytes"});
         append_row = append_csv_row;
     } else if (format == RowFormat::text) {
-        rows = fmt::format("{:>10}  {:>13}  {}\n", "MESSAGES", "BYTES", printable(field));
+        rows = std::format("{:>10}  {:>13}  {}\n", "MESSAGES", "BYTES", printable(field));
         append_row = append_table_row;
     }
     for (const auto* count : counts) append_row(rows, *count);

@@ -1,6 +1,8 @@
 // `-c`: prints only the number of matches.
 #pragma once
 
+#include <format>
+
 #include "features/reading/commands/read/quota.hpp"
 #include "features/reading/commands/read/saved_position.hpp"
 #include "features/reading/commands/read/sink.hpp"
@@ -18,7 +20,7 @@ public:
     ReadResult<bool> add_whole(const RoundText& round) override { return round.count_erased() == 0; }
     ReadResult<void> flush(const Cursor& /*examined*/, Flush /*what*/) override { return {}; }
     ReadResult<void> finish(const Cursor& examined, Sequence /*last*/) override {
-        if (!write_out(fmt::format("{}\n", quota_.messages()))) return output_cut_off();
+        if (!write_out(std::format("{}\n", quota_.messages()))) return output_cut_off();
         return position_.advance(examined);
     }
 

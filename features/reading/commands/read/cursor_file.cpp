@@ -1,8 +1,9 @@
 #include "features/reading/commands/read/cursor_file.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <unistd.h>
+
+#include <format>
 
 #include "common/files/io/durable_file.hpp"
 #include "common/files/io/state_lock.hpp"
@@ -16,7 +17,7 @@ namespace {
 constexpr auto in_use = "another reader is using it";
 
 std::unexpected<Error> refuse_cursor_file(const std::filesystem::path& path, std::string_view why) {
-    return failure(ErrorCode::bad_configuration, fmt::format("--cursor-file {}: {}", path.string(), why));
+    return failure(ErrorCode::bad_configuration, std::format("--cursor-file {}: {}", path.string(), why));
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "features/reading/commands/read/field_counter.hpp"
 
 #include <algorithm>
+#include <format>
 #include <utility>
 #include <vector>
 
@@ -24,7 +25,7 @@ ReadResult<void> FieldCounter::add(const Match& match) {
         if (count == nullptr) {
             return read_failure(
                 ReadFault::unreadable,
-                fmt::format("--count-by: {} has more than {} distinct values, or {} MiB of them; select "
+                std::format("--count-by: {} has more than {} distinct values, or {} MiB of them; select "
                             "fewer messages, or count the rows of --csv in a database",
                             field_, counted_values_max, counted_bytes_max >> 20));
         }

@@ -1,6 +1,7 @@
 #include "features/reading/commands/read/forwarder.hpp"
 
 #include <algorithm>
+#include <format>
 
 #include "common/cli/shell_command.hpp"
 #include "common/os/clock.hpp"
@@ -20,7 +21,7 @@ constexpr milliseconds backoff_max{30'000};
 ReadResult<void> Forwarder::add(const Match& match) {
     const Cursor after = match.cursor();
     if (std::ranges::count(options_.skipped, Cursor{{}, after.sequence, after.hash}) > 0) {
-        warn_(fmt::format("skipping sequence {} because of --skip", after.sequence.value));
+        warn_(std::format("skipping sequence {} because of --skip", after.sequence.value));
         return {};
     }
     row_.clear();
@@ -63,7 +64,7 @@ ReadResult<void> Forwarder::deliver() {
             sleep_for(backoff_min);
         } else {
             const bool is_isolated = batches_.front().failures >= failures_to_narrow;
-            warn_(fmt::format("{}; retrying in {} ms{}", why, backoff.count(), is_isolated ? ". " + advice() : ""));
+            warn_(std::format("{}; retrying in {} ms{}", why, backoff.count(), is_isolated ? ". " + advice() : ""));
             sleep_for(std::exchange(backoff, std::min(2 * backoff, backoff_max)));
         }
         if (must_stop()) return read_failure(ReadFault::unreadable, why);
@@ -74,12 +75,12 @@ std::string Forwarder::run_command() {
     auto& batch = batches_.front();
     const Sequence first = batch.rows.front().after.sequence;
     const Sequence last = batch.rows.back().after.sequence;
-    const auto variables = fmt::format("export ANEL_BATCH_FIRST={} ANEL_BATCH_LAST={} ANEL_BATCH_COUNT={}; ",
+    const auto variables = std::format("export ANEL_BATCH_FIRST={} ANEL_BATCH_LAST={} ANEL_BATCH_COUNT={}; ",
                                        first.value, last.value, batch.rows.size());
     const auto done = run_shell_command(variables + options_.command, batch.text);
     if (done) return {};
     ++batch.failures;
-    return fmt::format("{} not delivered: {}", sequences_text(first, last), done.error().message());
+    return std::format("{} not delivered: {}", sequences_text(first, last), done.error().message());
 }
 
 bool Forwarder::narrow() {

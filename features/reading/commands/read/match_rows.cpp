@@ -1,7 +1,8 @@
 #include "features/reading/commands/read/match_rows.hpp"
 
-#include <fmt/format.h>
 #include <unistd.h>
+
+#include <format>
 
 #include "common/cli/console.hpp"
 
@@ -45,7 +46,7 @@ ReadResult<void> MatchRows::append(std::string& rows, const Match& match) {
     const Sequence sequence = match.message.sequence;
     return read_failure(
         ReadFault::unreadable,
-        fmt::format("sequence {} contains a NUL byte, so -z would split it; --json can print it", sequence.value),
+        std::format("sequence {} contains a NUL byte, so -z would split it; --json can print it", sequence.value),
         sequence.next());
 }
 

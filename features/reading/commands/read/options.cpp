@@ -1,19 +1,20 @@
 // The command line of `anel read` and `anel watch`.
 #include "features/reading/commands/read/options.hpp"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <format>
 #include <memory>
 
 #include "anel/options.hpp"
+#include "common/base/print_error.hpp"
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
 #include "common/cli/standard_output.hpp"
 #include "common/os/address.hpp"
 #include "common/reading/named_reader.hpp"
+#include "common/text/concat.hpp"
 #include "common/text/lines.hpp"
 #include "features/command_support/this_machine.hpp"
 #include "features/reading/commands/chosen_source.hpp"
@@ -54,8 +55,8 @@ struct ReadFlags {
 };
 
 template <class... Args>
-std::unexpected<Error> misuse(fmt::format_string<Args...> text, Args&&... args) {
-    return failure(ErrorCode::bad_configuration, fmt::format(text, std::forward<Args>(args)...));
+std::unexpected<Error> misuse(std::format_string<Args...> text, Args&&... args) {
+    return failure(ErrorCode::bad_configuration, std::format(text, std::forward<Args>(args)...));
 }
 
 /// Parses "N", "N..M" or "N..".
@@ -131,7 +132,7 @@ Result<void> choose_output(const ReadFlags& flags, ReadOptions& options) {
     auto& forward = options.forward;
     forward.command = flags.exec.value_or("");
     for (const auto& key : flags.skip) {
-        const auto after = parse_cursor(fmt::format(":{}", key));
+        const auto after = parse_cursor(std::format(":{}", key));
         if (!after || after->hash == 0)
             return invalid_value("--skip", key,
                                  "a key such as 42:9be0c4d17a3f5e68, as printed by --json --show-cursor");
@@ -152,9 +153,9 @@ Result<void> check_not_piped(const ReadFlags& flags, const ReadOptions& options)
         "cannot save a position while printing into a pipe or a socket, because messages would be lost if the next "
         "program failed";
     if (flags.before || flags.after || flags.around > 0 || flags.csv)
-        return misuse("{}. Print to a file: anel {} >> messages.txt", cause, fmt::join(words, " "));
+        return misuse("{}. Print to a file: anel {} >> messages.txt", cause, join(words, " "));
     words.insert(std::ranges::find(words, "--"), "--exec cat");
-    return misuse("{}. Put that program in place of cat: anel {}", cause, fmt::join(words, " "));
+    return misuse("{}. Put that program in place of cat: anel {}", cause, join(words, " "));
 }
 
 /// Whether the default folder is only a guess and has no ledger, while one of the demo's first feed ports is in use.
@@ -172,7 +173,7 @@ Result<void> choose_source(const ReadFlags& flags, ReadOptions& options) {
     }
     if (where.empty() && options.selection.follow && has_only_demo_feeds()) {
         where = {"127.0.0.1:7001..7005"};
-        fmt::print(stderr, "anel {}: there is no ledger here; reading from {}\n", options.command, where.front());
+        print_error("anel {}: there is no ledger here; reading from {}\n", options.command, where.front());
     }
     auto chosen = ANEL_TRY(open_source(where, flags.key_file));
     options.searcher = make_searcher(chosen, options.filter, options.selection.last);
@@ -286,7 +287,7 @@ Command reading_command(const char* name, const char* summary, bool follow) {
     add_where_option(command, flags->where);
     command.add("--sequence", &flags->sequence, "Select messages by sequence number", "N|N..M|N..");
     command.add("--since", &flags->since,
-                fmt::format("Start at this time, by the ring's clock. Examples: {}", time_forms), "TIME");
+                std::format("Start at this time, by the ring's clock. Examples: {}", time_forms), "TIME");
     command.add("--until", &flags->until,
                 "Stop after this minute or second, by the ring's clock; a date means midnight", "TIME");
     command.add("-n", &options.last_messages, "Start with the last N matching messages", "N");
@@ -294,7 +295,7 @@ Command reading_command(const char* name, const char* summary, bool follow) {
     command.add("--offset", in_bytes(&flags->offset, 0, std::uint64_t{1} << 60U),
                 "Start at the first message at or after this byte offset", "BYTES");
     auto& from = command.add("--from", &flags->from,
-                             fmt::format("Start at the oldest message, or after the newest (default: {})",
+                             std::format("Start at the oldest message, or after the newest (default: {})",
                                          follow ? "end; with --reader or --cursor-file, start" : "start"));
     from.one_of = {"start", "end"};
     from.excludes = {"--sequence", "--since", "-n", "--offset"};

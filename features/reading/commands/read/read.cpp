@@ -1,6 +1,9 @@
 // `anel read` and `anel watch`: select messages from a folder or from the feeds of nodes, and pass them to a Sink.
 #include <csignal>
+#include <format>
+#include <print>
 
+#include "common/base/print_error.hpp"
 #include "common/cli/print_json.hpp"
 #include "common/os/clock.hpp"
 #include "common/text/plural.hpp"
@@ -43,7 +46,7 @@ int print_position(const ReadOptions& options) {
         print_json_line(
             {{"oldest_sequence", bounds.oldest.value}, {"last_sequence", bounds.end.value}, {"cursor", cursor}});
     } else {
-        fmt::print("{} {} {}\n", bounds.oldest.value, bounds.end.value, cursor);
+        std::print("{} {} {}\n", bounds.oldest.value, bounds.end.value, cursor);
     }
     if (options.folder) warn_if_moved(options.command, *options.folder);
     return exit_success;
@@ -79,7 +82,7 @@ private:
 
     void warn(const std::string& text) {
         progress_.clear();
-        fmt::print(stderr, "anel {}: {}\n", options_.command, text);
+        print_error("anel {}: {}\n", options_.command, text);
     }
     [[nodiscard]] NamedReader::Warn warner() { return std::bind_front(&Reading::warn, this); }
     /// Reports an error after which reading goes on.
@@ -122,7 +125,7 @@ private:
         ANEL_TRY(position_.begin(start, bounds));
         examined_ = start;
         if (bounds.unnumbered_bytes > 0 && start.sequence < bounds.oldest) {
-            warn(fmt::format("skipped {} of output: text accepted in a restore or repair has no sequence numbers",
+            warn(std::format("skipped {} of output: text accepted in a restore or repair has no sequence numbers",
                              plural(bounds.unnumbered_bytes, "byte")));
         }
         if (options_.selection.follow && start.hash != 0 && start.sequence > bounds.end)
@@ -133,7 +136,7 @@ private:
     /// Reports that retention has deleted messages. This is an error if --since asked for those messages. Otherwise, it
     /// is at most a warning.
     void report_removed(Sequence oldest) {
-        const auto text = fmt::format("the log starts at sequence {}; older messages were removed", oldest.value);
+        const auto text = std::format("the log starts at sequence {}; older messages were removed", oldest.value);
         if (options_.selection.search.since != 0) complain("--since: " + text);
         else if ((!source_.filter().passes_all() || options_.counts_values) && isatty(STDERR_FILENO) == 1) warn(text);
     }

@@ -1,12 +1,14 @@
 #include "features/reading/commands/read/saved_position.hpp"
 
+#include <format>
+
 #include "common/os/clock.hpp"
 #include "features/reading/commands/read/stopping.hpp"
 
 namespace anel::command {
 
 std::string out_of_range_text(const Bounds& bounds) {
-    return fmt::format("the ledger currently ends at sequence {}{}", bounds.end.value,
+    return std::format("the ledger currently ends at sequence {}{}", bounds.end.value,
                        bounds.is_replica ? "; this is one machine's copy, and others may have more" : "");
 }
 
@@ -22,7 +24,7 @@ ReadResult<void> SavedPosition::resume(Selection& selection) {
     // A cursor is routinely a little ahead of its name, but a sequence may be left over from the first run.
     const auto* first = std::get_if<Sequence>(&selection.start);
     if (const auto& at = named_->committed(); first != nullptr && at && at->sequence.next() < *first) {
-        warn_(fmt::format("--sequence makes the reader {} skip {}", named_->name(),
+        warn_(std::format("--sequence makes the reader {} skip {}", named_->name(),
                           sequences_text(at->sequence.next(), {first->value - 1})));
     }
     return {};
@@ -43,12 +45,12 @@ ReadResult<void> SavedPosition::take_name(const Cursor& start, const Bounds& bou
     const Sequence end = std::max(bounds.end, named_->committed().value_or(Cursor{}).sequence);
     if (start.sequence > end && !(bounds.is_replica && (start.hash != 0 || !is_new))) {
         return read_failure(ReadFault::malformed,
-                            fmt::format("the reader {} cannot begin with sequence {}: {}", named_->name(),
+                            std::format("the reader {} cannot begin with sequence {}: {}", named_->name(),
                                         start.sequence.next().value, out_of_range_text(bounds)));
     }
     ANEL_TRY(await_commit(start));
     if (is_new)
-        warn_(fmt::format("created reader {}, starting at sequence {}", named_->name(), start.sequence.next().value));
+        warn_(std::format("created reader {}, starting at sequence {}", named_->name(), start.sequence.next().value));
     return {};
 }
 

@@ -1,10 +1,10 @@
 #include "features/reading/commands/read/short_rows.hpp"
 
-#include <fmt/compile.h>
-
+#include <format>
 #include <utility>
 
 #include "common/cli/console.hpp"
+#include "common/text/concat.hpp"
 #include "common/text/escape.hpp"
 #include "features/reading/commands/time_text.hpp"
 
@@ -17,17 +17,16 @@ bool ShortRows::append(std::string& rows, const RoundText& round, const ParsedMe
     last_ = message.sequence;
     const WallTime second = round.wall_us / 1'000'000;
     if (std::exchange(second_, second) != second) time_ = local_time_text(round.wall_us) + ' ';
-    const fmt::format_int sequence{message.sequence.value};
-    rows.append(time_).append(sequence.data(), sequence.size()) += ' ';
+    append_parts(rows.append(time_), message.sequence.value, " ");
     if (message.client) append_printable(rows, message.client->client_id);
-    else rows += fmt::format(FMT_COMPILE("node {}"), message.node.value);
+    else append_parts(rows, "node ", message.node.value);
     rows += ": ";
     const auto is_match = highlights_ ? filter_.matches_in(*payload) : std::vector<bool>{};
     std::size_t begin = 0;
     for (std::size_t end = 1; end <= is_match.size(); ++end) {
         if (end < is_match.size() && is_match[end] == is_match[begin]) continue;
         const auto part = printable(payload->substr(begin, end - begin));
-        rows += is_match[begin] ? fmt::format("\x1b[1;31m{}\x1b[m", part) : part;
+        rows += is_match[begin] ? std::format("\x1b[1;31m{}\x1b[m", part) : part;
         begin = end;
     }
     append_printable(rows, payload->substr(begin));

@@ -1,8 +1,6 @@
 // How `anel read` and `anel watch` notice that they must stop. A stop travels up like an error.
 #pragma once
 
-#include <fmt/format.h>
-
 #include "common/base/try.hpp"
 #include "common/cli/standard_output.hpp"
 #include "common/reading/source.hpp"
