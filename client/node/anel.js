@@ -117,7 +117,7 @@ export class Client {
   }
 
   #fillBatch(queue) {
-    const { max_message_bytes: largest, max_batch_bytes: frameBytes, max_keyed_batch: keyedMax = 1 } = this.#limits;
+    const { max_message_bytes: largest, max_batch_bytes: frameBytes, max_keyed_batch: keyedMax } = this.#limits;
     let [count, bytes] = [0, 0];
     for (const message of queue) {
       const size = message.payload.length;
@@ -157,7 +157,7 @@ export class Client {
 
   /** Each message gets an answer of its own. Those that are still in the batch afterwards go to the next node. */
   async #pushKeyed() {
-    const requests = this.#batch.slice(0, Math.min(Math.max(this.#earned, 1), this.#limits.max_keyed_batch ?? 1));
+    const requests = this.#batch.slice(0, Math.min(Math.max(this.#earned, 1), this.#limits.max_keyed_batch));
     const { id } = this.#session;
     const pushes = requests.map(({ timestamp, payload, key }, at) => [1, "keyed_push", id, at + 1, "", key, 0, "", [[timestamp, payload]]]);
     await this.#link.send(pushes.length === 1 ? pushes[0].slice(1) : ["keyed_batch", id, pushes]);

@@ -147,13 +147,7 @@ export class Name {
     if (!this.#mustRewindTo(cursor)) await this.#ask(link, cursor, make);
     if (!this.#mustRewindTo(cursor)) return;
     const before = sequenceOf(this.#committed);
-    try {
-      await this.#ask(link, cursor, make, 1);
-    } catch (/** @type {any} */ error) {
-      if (error.code !== "malformed") throw error;
-      warn(`this node is too old to move the reader ${this.#name} back, so retention does not wait for it`);
-      this.#follows = false;
-    }
+    await this.#ask(link, cursor, make, 1);
     const after = sequenceOf(this.#committed);
     if (after < before) warn(`moved the reader ${this.#name} back from sequence ${before + 1} to ${after + 1}`);
   }

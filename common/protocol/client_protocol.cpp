@@ -279,7 +279,6 @@ public:
     Result<std::optional<ClientReply>> welcome() {
         Welcome reply;
         read_fields(reader_, reply.client_id, reply.last, reply.node);
-        reply.limits.keyed_batch_pushes = 1;
         const auto entries = reader_.map();
         for (std::uint32_t index = 0; entries && index < *entries; ++index) {
             const auto key = reader_.text();

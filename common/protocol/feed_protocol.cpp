@@ -137,18 +137,14 @@ std::optional<FeedAnswer> read_reject(FieldReader& reader) {
 
 Bytes encode(const FeedRequest& request) {
     if (const auto* read = std::get_if<FeedRead>(&request)) {
-        const auto cursor = to_text(read->cursor);
         const bool is_fetch = read->form != BatchForm::text;
         const std::string_view kind = is_fetch ? "fetch" : "read";
-        const bool has_option = is_fetch ? read->form == BatchForm::columns : read->wants_file_starts;
-        return has_option ? message(feed_protocol_version, kind, cursor, read->bytes, std::uint64_t{1})
-                          : message(feed_protocol_version, kind, cursor, read->bytes);
+        const bool option = is_fetch ? read->form == BatchForm::columns : read->wants_file_starts;
+        return message(feed_protocol_version, kind, to_text(read->cursor), read->bytes, one_if(option));
     }
     if (const auto* commit = std::get_if<CommitCursor>(&request)) {
-        const auto done = text_if_any(commit->done);
-        const auto make = one_if(commit->may_make);
-        return commit->rewinds ? message(feed_protocol_version, "commit", commit->name, done, make, std::uint64_t{1})
-                               : message(feed_protocol_version, "commit", commit->name, done, make);
+        return message(feed_protocol_version, "commit", commit->name, text_if_any(commit->done),
+                       one_if(commit->may_make), one_if(commit->rewinds));
     }
     if (const auto* filtered = std::get_if<FeedSearch>(&request)) return encode_search(*filtered);
     const auto& search = std::get<Search>(request);

@@ -78,18 +78,15 @@ Result<void> check_filter_limits(const FilterOptions& filter) {
 
 Bytes encode_search(const FeedSearch& search) {
     const auto& filter = search.filter;
-    const auto with = [&](const auto&... where) {
-        return message(feed_protocol_version, "search", to_text(search.cursor), search.last, as_binaries(filter.texts),
-                       as_binaries(filter.excluded_texts), as_binaries(filter.clients),
-                       as_binaries(filter.excluded_clients), std::uint64_t{filter.ignores_case},
-                       std::uint64_t{filter.whole_words}, std::uint64_t{filter.unicode_words},
-                       std::uint64_t{search.follows}, std::uint64_t{search.wants_rows}, where...);
-    };
     std::vector<std::vector<Binary>> pairs;
     for (const auto& [field, values] : filter.conditions) {
         for (const auto& value : values) pairs.push_back({{field}, {value}});
     }
-    return pairs.empty() ? with() : with(pairs);
+    return message(feed_protocol_version, "search", to_text(search.cursor), search.last, as_binaries(filter.texts),
+                   as_binaries(filter.excluded_texts), as_binaries(filter.clients),
+                   as_binaries(filter.excluded_clients), std::uint64_t{filter.ignores_case},
+                   std::uint64_t{filter.whole_words}, std::uint64_t{filter.unicode_words},
+                   std::uint64_t{search.follows}, std::uint64_t{search.wants_rows}, pairs);
 }
 
 Result<FeedSearch> read_search(FieldReader& reader, const Cursor& cursor, std::size_t fields) {

@@ -47,13 +47,7 @@ ReadResult<void> NamedReader::commit_if_due(const Cursor& done, Instant now) {
 
 ReadResult<bool> NamedReader::ask(const CommitCursor& request, std::chrono::milliseconds wait) {
     asked_.reset();
-    auto answer = source_.commit_cursor(request, wait);
-    if (!answer && request.rewinds && answer.error().fault == ReadFault::malformed) {
-        warn_(std::format("this node is too old to move the reader {} back, so retention does not wait for it", name_));
-        truth_ = Truth::name;
-        return true;
-    }
-    const auto committed = ANEL_TRY(std::move(answer));
+    const auto committed = ANEL_TRY(source_.commit_cursor(request, wait));
     if (!committed) {
         asked_ = request;
         return false;

@@ -45,7 +45,7 @@ class Name(Asker):
         self._committing, self._is_rewinding = self.done, self._must_rewind_to(self.done)
         # A restored ledger may be older than the name.
         may_make = self.committed is None or bool(self.done and self.done.ledger != self.committed.ledger)
-        return [VERSION, "commit", self._name, str(self.done or ""), int(may_make), *[1] * self._is_rewinding]
+        return [VERSION, "commit", self._name, str(self.done or ""), int(may_make), int(self._is_rewinding)]
 
     def take(self, answer: Any) -> bool:
         match answer:
@@ -65,9 +65,6 @@ class Name(Asker):
     def refused(self, error: Unreadable) -> None:
         if error.code == "other_history" and self.follows and not self.has_fetched:
             self.has_fetched = True  # the name is past the end of the ledger, but it is about to move anyway
-        elif error.code == "malformed" and self._is_rewinding:
-            _warn(f"this node is too old to move the reader {self._name} back, so retention does not wait for it")
-            self.follows = False
         else:
             raise error
 

@@ -39,6 +39,7 @@ FINAL = ("malformed", "other_ledger", "other_history", "name_refused", "needs_ke
 
 _EVENT_FIELD = re.compile(r"(@@|(?!@))[^.]+(\.[^.]+)*")
 _ENDLESS = 2**63 - 1  # the last sequence of a search
+_BY_COLUMN = 1  # makes a `fetch` return columns, which are cheaper to decode than rows
 _HEADER_BYTES = 128  # enough for the fields that precede the rows of a response
 _EPOCH = datetime.fromtimestamp(0, timezone.utc)
 _MICROSECOND = timedelta(microseconds=1)
@@ -49,7 +50,7 @@ class Filter(NamedTuple):
     """The fields of a `search` request that select messages."""
 
     before_options: list[Any]
-    after_options: list[Any]  # empty without conditions, which a node of version 2.0 refuses
+    where: list[tuple[bytes, bytes]]
 
 
 class NewerFormat(ValueError):
@@ -84,7 +85,7 @@ def filter_fields(ignore_case: bool, whole_words: bool, where: Conditions | None
     if (ignore_case or whole_words) and not checked["grep"] + checked["exclude"]:
         raise ValueError(f"{'ignore_case' if ignore_case else 'whole_words'} requires grep or exclude")
     flags = [int(bool(flag)) for flag in (ignore_case, whole_words, whole_words)]
-    return Filter([*checked.values(), *flags], [pairs] if pairs else []) if sizes else None
+    return Filter([*checked.values(), *flags], pairs) if sizes else None
 
 
 def _conditions(where: Any) -> list[tuple[bytes, bytes]]:
@@ -127,7 +128,6 @@ class Position:
         self.follow = follow
         self._is_named = is_named
         self.stop_after = _ENDLESS if follow else None  # the last sequence to return; None until a node has reported it
-        self.options = [1]  # of a `fetch`: it asks for columns, which a node of version 2.0 refuses
         self._follows = False  # the reader has reached the end of the log once
         self._start = start
         self._since: datetime | None = None
@@ -174,8 +174,8 @@ class Position:
             return [VERSION, "find", (self._since - _EPOCH) // _MICROSECOND if self._since else 0, 0, 0]
         if self.only and self.begun:
             return [VERSION, "search", str(self._cursor), self.stop_after or _ENDLESS, *self.only.before_options,
-                    int(self._follows), 1, *self.only.after_options]
-        return [VERSION, "fetch", str(self._cursor), *([BATCH_BYTES, *self.options] if self.begun else [0])]
+                    int(self._follows), 1, self.only.where]
+        return [VERSION, "fetch", str(self._cursor), *([BATCH_BYTES, _BY_COLUMN] if self.begun else [0])]
 
     def take(self, answer: Any) -> bool:
         """Handles the response to request().
@@ -202,8 +202,6 @@ class Position:
         """Called with a permanent error after all nodes have failed. Raises it unless the reader can recover."""
         if error.code == "removed" and self._wants_oldest and not self._removed:
             self._removed = error
-        elif error.code == "malformed" and self.options and self.begun and not self.only:
-            self.options = []
         elif error.code == "other_ledger" and self._cursor and self._cursor.ledger and error.resume == self._cursor.sequence + 1:
             # A restore or an adoption has kept the history up to here, but the log may now end elsewhere.
             self._cursor = self._cursor._replace(ledger="")
@@ -256,7 +254,7 @@ class Position:
         return end >= after.sequence and bool(expected or self._empty_answers)
 
 
-def _next_fetch(frame: bytes, options: list[int]) -> list[Any] | None:
+def _next_fetch(frame: bytes) -> list[Any] | None:
     """Returns the request that follows this response if the node has more messages. Only the header is unpacked."""
     header = msgpack.Unpacker(read_size=_HEADER_BYTES)
     header.feed(frame[:_HEADER_BYTES])
@@ -264,7 +262,7 @@ def _next_fetch(frame: bytes, options: list[int]) -> list[Any] | None:
         header.read_array_header()
         match list(islice(header, 4)):
             case [1, "messages" | "columns", str(after), int(end)] if Cursor.parse(after).sequence < end:
-                return [VERSION, "fetch", after, BATCH_BYTES, *options]
+                return [VERSION, "fetch", after, BATCH_BYTES, _BY_COLUMN]
     return None
 
 
@@ -454,4 +452,4 @@ class Tailer(Asker):
 
     def _request_after(self, frame: bytes) -> list[Any] | None:
         is_fetching = not self.position.only and self.position.stop_after is not None
-        return _next_fetch(frame, self.position.options) if is_fetching else None
+        return _next_fetch(frame) if is_fetching else None

@@ -35,7 +35,7 @@ class Limits(NamedTuple):
     max_message_bytes: int = 1024 * 1024
     max_batch_bytes: int = 4 * 1024 * 1024
     window_bytes: int = 8 * 1024 * 1024
-    max_keyed_batch: int = 1  # how many keyed pushes may share a frame
+    max_keyed_batch: int = 1024  # how many keyed pushes may share a frame
 
 
 class ClientCursor(NamedTuple):

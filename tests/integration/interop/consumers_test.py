@@ -3,12 +3,9 @@
 import unittest
 from datetime import datetime, timezone
 
-import msgpack
-
 from tests.integration.interop.consumer_traces import check_trace
 from tests.support.harness import BINARIES, TIMEOUT
 from tests.support.library_readers import READERS
-from tests.support.relay import fake_server, feed_client
 from tests.support.ring import Ring, push_text
 
 
@@ -45,19 +42,6 @@ class Starts(unittest.TestCase):
         start = datetime(2000, 1, 1, tzinfo=timezone.utc)
         for kind in READERS:
             self.assertEqual([self.first_read(kind, self.ring.feed(0), start=start) for _ in "ab"], [1, 2], kind)
-
-    def test_a_node_that_cannot_move_a_name_back_still_serves_the_reader(self):
-        ask = self.enterContext(feed_client(self.ring.feed(0)))
-
-        def answer(frame):
-            _, *request = msgpack.unpackb(frame)
-            is_rewind = request[0] == "commit" and len(request) == 5
-            return msgpack.packb([1, *(["reject", "malformed", "3 fields", 0] if is_rewind else ask(*request))])
-        old_node = self.enterContext(fake_server(answer))
-        with self.assertLogs("anel") as logged:
-            for kind in READERS:
-                self.assertEqual([self.first_read(kind, old_node, start=start) for start in (2, "oldest")], [2, 1], kind)
-        self.assertIn("too old to move the reader Reader back", logged.output[0])
 
 
 if __name__ == "__main__":

@@ -84,14 +84,6 @@ class Reading(unittest.TestCase):
         self.assertEqual([(one.sequence, one.round, one.time.timestamp(), one.payload) for one in self.tailer.position.received],
                          [(5, 2, 2, b"a"), (6, 2, 2, b"b"), (7, 1, 1, b"c")])
 
-    def test_the_reader_asks_for_rows_if_columns_are_refused(self):
-        self.begin()
-        self.assertEqual(self.answer("reject", "malformed", "fetch must have 2 fields", 0)[3:], [1])
-        self.assertEqual(self.answer(*batch(5, 5))[3:], [])
-        self.assertEqual(self.tailer.position.next().sequence, 5)
-        with self.assertRaisesRegex(Unreadable, "malformed"):
-            self.answer("reject", "malformed", "something else", 0)
-
     def test_the_reader_prefetches_the_next_batch_once(self):
         self.begin()
         link = self.ask().link

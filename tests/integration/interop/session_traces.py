@@ -58,7 +58,7 @@ class Player(World):
             case "welcome" | "meet", last:
                 limits = {name if name == "window_bytes" else f"max_{name}": int(named[name]) for name in named}
                 last = self.acked if last == "all" else int(last)
-                self.step(wire.Welcome("tea", last, 0, wire.Limits(**{"max_keyed_batch": 1024} | limits), int(self.ring["session_epoch"])), link)
+                self.step(wire.Welcome("tea", last, 0, wire.Limits(**limits), int(self.ring["session_epoch"])), link)
             case "push" | "send" | "keyed" | "send_keyed", *_:
                 self.add(words, verb)
             case "wait", milliseconds:

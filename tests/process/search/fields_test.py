@@ -112,13 +112,16 @@ class Commands(ReadingTest):
         self.ring.write([b'{"type":"later","n":1}', b'{"type": "late", "n": 2}'])
         self.assertEqual([watcher.stdout.read() for watcher in watchers], [b"2\n", b"2\n"])
 
-    def test_the_node_filters_unless_it_knows_no_conditions(self):
-        def as_version_2_0(request):
-            return request[0] == "search" and len(request) > 12 and ["reject", "malformed", "search must have 9 or 11 fields", 0]
-        for answer, kind in (lambda _: None, "matches"), (as_version_2_0, "batch"):
-            with proxied_feed(self.ring.feed(0), answer) as (feed, exchanges):
-                self.assertEqual(self.run_ok("read", feed, "--where", "actor=u1234", "--raw"), lines(EVENTS[1:2]))
-            self.assertEqual({response[0] for _, response in exchanges if response[0] in ("batch", "matches") and response[3]}, {kind})
+    def test_the_node_filters(self):
+        with proxied_feed(self.ring.feed(0)) as (feed, exchanges):
+            self.assertEqual(self.run_ok("read", feed, "--where", "actor=u1234", "--raw"), lines(EVENTS[1:2]))
+        kinds = {response[0] for _, response in exchanges if response[0] in ("batch", "matches") and response[3]}
+        self.assertEqual(kinds, {"matches"})
+
+    def test_a_filter_that_the_node_refuses_is_an_error(self):
+        refusal = ["reject", "malformed", "this node lacks the locale C.UTF-8", 0]
+        with proxied_feed(self.ring.feed(0), lambda request: request[0] == "search" and refusal) as (feed, _):
+            self.assert_fails(run("read", feed, "--where", "actor=u1234", "--raw"), 2, refusal[2])
 
     def test_the_search_view_takes_conditions(self):
         def ask(*conditions):

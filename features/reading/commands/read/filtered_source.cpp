@@ -32,12 +32,7 @@ ReadResult<std::optional<ReadBatch>> FilteredSource::read(const Cursor& cursor, 
         if (pass_ == Pass::final) searcher_.reset();
         return source_.read(cursor, bytes, wait);
     }
-    auto searched = searcher_->search(cursor, last_, wait);
-    if (!searched && searched.error().fault == ReadFault::malformed && !filter_.options().conditions.empty()) {
-        searcher_.reset();  // a node of version 2.0 knows no conditions
-        return source_.read(cursor, bytes, wait);
-    }
-    auto found = ANEL_TRY(std::move(searched));
+    auto found = ANEL_TRY(searcher_->search(cursor, last_, wait));
     if (!found) return std::nullopt;
     if (found->next.sequence <= cursor.sequence) {
         if (is_exact()) return ReadBatch{{}, found->next, found->end};
