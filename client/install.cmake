@@ -10,7 +10,7 @@ install(DIRECTORY include/ ../common/include/ DESTINATION ${CMAKE_INSTALL_INCLUD
 install(EXPORT anel NAMESPACE anel:: FILE anelTargets.cmake DESTINATION ${config_folder} COMPONENT development)
 configure_package_config_file(anelConfig.cmake.in ${CMAKE_CURRENT_BINARY_DIR}/anelConfig.cmake
                               INSTALL_DESTINATION ${config_folder})
-# A later release compiles the same programs, also if its major version differs (docs/reference/compatibility.md).
+# A project that follows the guide of 3.0 asks for that version (docs/reference/compatibility.md).
 write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/anelConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/anelConfig.cmake ${CMAKE_CURRENT_BINARY_DIR}/anelConfigVersion.cmake
         DESTINATION ${config_folder} COMPONENT development)

@@ -71,7 +71,7 @@ jobs:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git
       - uses: actions/checkout@v7
         with:
-          fetch-depth: 0  # compatibility.previous builds version 2.0
+          fetch-depth: 0  # compatibility.old_guides takes the guides of 3.0 from the history
       - uses: ./.github/actions/prepare
         with:
           cache: release

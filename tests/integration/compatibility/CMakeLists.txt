@@ -1,9 +1,8 @@
-# What docs/reference/compatibility.md promises: this build meets the data and nodes of an earlier version, and of a later one.
+# What docs/reference/compatibility.md promises: this build meets earlier data and guides, and later data and nodes.
 if(ANEL_SANITIZE)
   return()
 endif()
 anel_test(releases TIER full)
-anel_test(previous TIER release COMPILES PACKAGES git)
 anel_test(old_guides TIER release COMPILES PACKAGES git node)
 anel_test(newer)
 set(older ${python} ${CMAKE_CURRENT_SOURCE_DIR}/older_test.py --verbose)

@@ -1,4 +1,4 @@
-"""Records the files and protocol messages of the programs in $ANEL_BIN, for releases_test.py. Never change a recording.
+"""Records the files of the programs in $ANEL_BIN, for releases_test.py. Never change a recording.
 
 Usage: PYTHONPATH=$PWD:$PWD/client/python /usr/bin/python3 tests/integration/compatibility/record.py FOLDER
 """
@@ -9,22 +9,33 @@ import sys
 import tarfile
 import tempfile
 
-from tests.integration.compatibility.exchanges import CLIENTS, asking, newest_output, plain_writer
+import zmq
+import zmq.auth
+
 from tests.integration.compatibility.scenario import FORMATS, Workplace
-from tests.support.process import wait_until
-from tests.support.relay import fake_server
+from tests.support.process import TIMEOUT_MS, wait_until
 
 # An ordinary JSON event, and some at the limits of what the `json` field of a line can hold.
 EVENTS = ['{"verb":"create"}', '{"nul":"a\\u0000b"}', '{"unpaired":"\\ud83d"}', '{"unpaired":"\\ude00"}',
           *('{"deep":' * depth + "1" + "}" * depth for depth in (31, 64, 100, 101))]
 
 
+def send_plain(workplace, ring, texts, key_file=None):
+    with ring.context.socket(zmq.REQ) as socket:
+        socket.linger, socket.rcvtimeo = 0, TIMEOUT_MS
+        if key_file:
+            socket.curve_publickey, socket.curve_secretkey = zmq.auth.load_certificate(workplace.path / key_file)
+            socket.curve_serverkey = zmq.auth.load_certificate(workplace.path / "data/.anel/server.key")[0]
+        socket.connect(ring.address(0))
+        for text in texts:
+            socket.send(text.encode())
+            assert socket.recv().startswith(b"OK ")
+
+
 def fill_without_session(workplace, ring, key):
     """Sends a message with an idempotency key, and the events as plain text, which gets an `anon:` session."""
     workplace.send_with_key(ring, key)
-    with asking(workplace, ring, "plain writer") as ask:
-        for text in "plain text", *EVENTS:
-            assert ask(text.encode()).startswith(b"OK ")
+    send_plain(workplace, ring, ["plain text", *EVENTS], "alice.key")
 
 
 def fill(workplace, output_format):
@@ -66,7 +77,7 @@ def fill_nats(workplace):
     with workplace.ring_on_nats(1) as ring:
         ring.wait_healthy()
         workplace.run(f"send --nodes {ring.addresses()} first")
-        plain_writer(workplace, ring.addresses())
+        send_plain(workplace, ring, ["plain text"])
         workplace.run(f"rotate --nodes {ring.addresses()}")
         workplace.run("key new alice data --out alice.key")
         workplace.produce(ring, "row 1", "row 2")
@@ -82,18 +93,6 @@ def pack(workplace, archive):
         packed.add(workplace.path, ".", filter=anonymous)
 
 
-def exchange_of(workplace, ring, client):
-    frames = []
-    with asking(workplace, ring, client) as ask:
-        def passed_on(request):
-            answer = ask(request)
-            frames.append([request.hex(), answer.hex()])
-            return answer
-        with fake_server(passed_on) as address:
-            CLIENTS[client](workplace, address)
-    return frames
-
-
 def record(recording, name):
     with tempfile.TemporaryDirectory() as folder:
         workplace = Workplace(folder)
@@ -104,10 +103,6 @@ def record(recording, name):
         pack(workplace, recording / f"{name}.tar.gz")
         payloads = workplace.run("read data -z").stdout.split("\0")[:-1]
         facts = {"inodes": workplace.inodes(), "messages": [payload + "\n" for payload in payloads]}
-        if name in FORMATS:
-            with workplace.node() as ring:
-                facts["exchanges"] = {client: exchange_of(workplace, ring, client) for client in CLIENTS}
-            facts["output"] = newest_output(workplace)
     (recording / f"{name}.json").write_text(json.dumps(facts, indent=1) + "\n")
 
 

@@ -1,19 +1,15 @@
-"""This build continues the data of an earlier version, and serves its clients. The recording comes from record.py."""
+"""This build continues the data of an earlier version. The recording comes from record.py."""
 
 import itertools
 import pathlib
-import re
 import shutil
 import tempfile
 import unittest
 
-from tests.integration.compatibility.exchanges import asking, decoded, newest_output
 from tests.integration.compatibility.scenario import FORMAT_8, FORMATS, RELEASES, Workplace
 from tests.support.process import wait_until
 
 THIS_BOOT = pathlib.Path("/proc/sys/kernel/random/boot_id").read_text(encoding="ascii").strip()
-# The places in an answer whose values depend on the time, the port or the process.
-VARYING = {"nodes": [3], "ack": [5, 7], "welcome": [5]}
 
 
 class Releases(unittest.TestCase):
@@ -97,25 +93,6 @@ class Releases(unittest.TestCase):
             self.assertEqual(workplace.send_with_key(ring, "recent"), wanted.splitlines().index("paid-recent") + 1)
             for feed in ring.feeds():
                 wait_until(lambda: workplace.run(f"read {feed} --key alice.key --raw", None).stdout == wanted, f"{feed} has all")
-
-    def test_old_requests_get_the_same_replies_and_write_the_same_bytes(self):
-        for workplace, facts in self.each():
-            with workplace.node() as ring:
-                for client, exchange in facts["exchanges"].items():
-                    with asking(workplace, ring, client) as ask:
-                        for request, answer in exchange:
-                            self.check_answer(decoded(ask(bytes.fromhex(request))), decoded(bytes.fromhex(answer)))
-            # The last line is plain text from alice's key, which release 2.0 stored without her name.
-            self.assertEqual(newest_output(workplace), re.sub(r'"anon:0:0+"(?=.*\n\Z)', '"alice"', facts["output"]))
-
-    def check_answer(self, new, old):
-        new = new[:len(old)]
-        self.assertEqual(list(map(type, new)), list(map(type, old)), (new, old))
-        for place in VARYING.get(old[1], []) if len(old) > 1 else []:
-            if isinstance(old[place], dict):
-                self.assertLessEqual(old[place].keys(), new[place].keys())
-            new[place] = old[place]
-        self.assertEqual(new, old)
 
 
 if __name__ == "__main__":

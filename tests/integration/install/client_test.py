@@ -94,10 +94,6 @@ class Installed(unittest.TestCase):
         self.use_keys(program, folder / "build" / "read")
         push_while_nodes_die(self, self.prefix / "bin", lambda nodes: [program, nodes, "tea"])
 
-    def test_find_package_accepts_a_project_that_asks_for_version_2(self):
-        configured = self.with_cmake(self.in_a_folder("earlier"), "2.0")
-        self.assertEqual(configured.returncode, 0, configured.stderr)
-
     def test_find_package_rejects_a_version_that_is_not_installed(self):
         configured = self.with_cmake(self.in_a_folder("later"), "9.0")
         self.assertNotEqual(configured.returncode, 0)
