@@ -20,7 +20,7 @@ nlohmann::ordered_json timing_json(const Timing& timing) {
             {"wake_resend", ms(timing.wake_resend)},
             {"link_hello_resend", ms(timing.link_hello_resend)},
             {"call_stagger", ms(timing.call_stagger)},
-            {"call_rest", ms(timing.late_answers)},
+            {"late_answers", ms(timing.late_answers)},
             {"call_again", ms(timing.call_again)},
             {"answer_backoff", ms(timing.answer_backoff)},
             {"ring_beat", ms(timing.ring_beat)},
