@@ -22,7 +22,7 @@ add_library(common_system STATIC
   files/data_folder/folder_errors.cpp files/data_folder/folder_lock.cpp files/data_folder/folder_version.cpp
   files/data_folder/folders.cpp files/data_folder/power_cut_risk.cpp files/data_folder/remove_tree.cpp
   hash/crc32c.cpp hash/sha256.cpp
-  os/acceptor.cpp os/address.cpp os/cgroup.cpp os/keyless_access.cpp os/log.cpp os/log_writer.cpp os/optional_program.cpp
+  os/acceptor.cpp os/address.cpp os/cgroup.cpp os/keyless_access.cpp os/log.cpp os/log_writer.cpp
   os/peer_owner.cpp os/systemd.cpp os/worker.cpp)
 target_link_libraries(common_system PUBLIC anel_common Threads::Threads
                       PRIVATE PkgConfig::zmq Boost::program_options OpenSSL::Crypto ${ISAL_LIBRARY})

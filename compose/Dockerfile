@@ -3,7 +3,7 @@
 #   docker build -f compose/Dockerfile .                      from the sources (target `runtime`, the last)
 #   docker build -f compose/Dockerfile --target prebuilt .    with the programs of build/release/bin, for tests
 #
-# The image has all programs. With `--build-arg PROGRAMS=demo` it has only aneld and anel, and nothing for NATS is
+# With `--build-arg PROGRAMS=demo` the programs are built without NATS, and nothing for it is
 # installed. Each stage declares that argument as late as it can, so that both images share the layers above it.
 #
 # Docker's classic builder runs every stage above the wanted one. So `prebuilt` comes before `build`, and works also
@@ -37,11 +37,6 @@ RUN printf '%s\n' '#!/bin/sh -e' 'user=$(stat -c %u "$1") group=$(stat -c %g "$1
 # The scripts of docker-compose.yml. Their modes in a clone depend on its umask.
 COPY compose/demo /opt/demo
 RUN chmod -R 755 /opt/demo
-ARG PROGRAMS
-RUN [ "$PROGRAMS" = demo ] || { apt-get update \
-    && apt-get install -y --no-install-recommends '^libnats3[.][0-9]+' \
-    && rm -rf /var/lib/apt/lists/*; }
-USER anel
 ENV PATH=/opt/anel:$PATH PORT=5001 ANEL_BIND=* ANEL_DATA=/shared_data
 # A node is healthy when it accepts messages. The interval is short because clients wait for this at each start.
 HEALTHCHECK --interval=2s --timeout=5s --start-period=60s --retries=15 \
@@ -49,12 +44,12 @@ HEALTHCHECK --interval=2s --timeout=5s --start-period=60s --retries=15 \
 CMD ["aneld"]
 
 FROM runtime-base AS prebuilt
+RUN apt-get update \
+    && apt-get install -y --no-install-recommends '^libnats3[.][0-9]+' \
+    && rm -rf /var/lib/apt/lists/*
+USER anel
 COPY LICENSE build/release/bin/anel* /opt/anel/
 COPY LICENSE build/release/lib/anel/* /opt/lib/anel/
-ARG PROGRAMS
-USER root
-RUN [ "$PROGRAMS" != demo ] || rm -f /opt/anel/anel-extras /opt/anel/aneld-nats
-USER anel
 
 FROM mambaorg/micromamba:2 AS micromamba
 
@@ -78,13 +73,13 @@ COPY ring ring
 COPY features features
 COPY programs programs
 COPY client client
-RUN cmake --preset release -DANEL_TESTS=OFF -DANEL_PACKAGING=OFF \
-    && cmake --build --preset release --target aneld anel
+RUN cmake --preset release -DANEL_TESTS=OFF -DANEL_PACKAGING=OFF -DANEL_NATS=OFF \
+    && cmake --build --preset release --target programs
 ARG PROGRAMS
 RUN [ "$PROGRAMS" = demo ] || { apt-get update \
     && apt-get install -y --no-install-recommends libnats-dev \
     && rm -rf /var/lib/apt/lists/* \
-    && cmake -DANEL_REQUIRE_FEATURES=ON build/release \
+    && cmake -DANEL_NATS=ON build/release \
     && cmake --build --preset release --target programs; }
 # The commit for --version comes last, so that a new one alone compiles only one small library. HEAD is a hash, or names a branch
 # that has a file or a line in packed-refs. Sources without .git still match the pattern, with .gitattributes.
@@ -92,10 +87,15 @@ RUN [ "$PROGRAMS" = demo ] || { apt-get update \
 COPY .git* /git/
 RUN head=$(sed 's/^ref: //' /git/HEAD) && hash=$(cat "/git/$head" || grep " $head$" /git/packed-refs || echo "$head"); \
     cmake -DANEL_COMMIT="$(printf %.8s "$hash")" build/release \
-    && cmake --build --preset release --target $(ls build/release/bin) \
+    && cmake --build --preset release --target programs \
     && install -D --strip -t /opt/anel build/release/bin/* \
     && install -D -t /opt/lib/anel build/release/lib/anel/* \
     && install -m 644 -t /opt/anel LICENSE
 
 FROM runtime-base AS runtime
+ARG PROGRAMS
+RUN [ "$PROGRAMS" = demo ] || { apt-get update \
+    && apt-get install -y --no-install-recommends '^libnats3[.][0-9]+' \
+    && rm -rf /var/lib/apt/lists/*; }
+USER anel
 COPY --from=build /opt/ /opt/

@@ -95,7 +95,7 @@ services:
   # ---- Helpers of the demo. They are not part of the ring. ----
 
   # Only this service builds the image, because several builds of one name at once fail with today's image store. The image
-  # lacks the optional programs, so it must not replace localhost/anel:local.
+  # lacks NATS, so it must not replace localhost/anel:local.
   # It then chooses where the ledger lies. A ledger that is in the host's folder stays there. It is root,
   # because the engine makes missing folders as root.
   setup:

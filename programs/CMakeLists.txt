@@ -13,10 +13,9 @@ target_link_libraries(ring_node PUBLIC ring_daemon common_http nlohmann_json::nl
 add_library(command_streams STATIC)  # the code that commands run for each message
 target_link_libraries(command_streams PUBLIC anel_client common_json ring_shared nlohmann_json::nlohmann_json PkgConfig::xxhash
                       PRIVATE ZLIB::ZLIB PkgConfig::zstd)
-add_library(commands STATIC)  # the rest of those that `anel` shares with `anel-extras`
+add_library(commands STATIC)  # the rest of those
 target_link_libraries(commands PUBLIC command_streams)
 
-# For the optional programs, `anel-extras` and `aneld-nats`.
 add_library(ring_extras STATIC)  # backups and signing
 target_link_libraries(ring_extras PUBLIC ring_shared PRIVATE OpenSSL::Crypto)
 add_library(extra_streams STATIC)  # the code that the optional commands run for each message
@@ -30,4 +29,4 @@ foreach(folder aneld anel)
 endforeach()
 
 anel_compile(hot ring_daemon ring_reading command_streams extra_streams)
-anel_compile(cold ring_shared ring_node commands ring_extras ring_replication aneld anel anel-extras)
+anel_compile(cold ring_shared ring_node commands ring_extras ring_replication aneld anel)

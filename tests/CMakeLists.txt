@@ -102,13 +102,6 @@ function(anel_test name)
     ENVIRONMENT "ANEL_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};DEV_NO_INSTALL=1;PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${python_path}")
 endfunction()
 
-# Tests link the most complete node with code of their own, which an exec() of another program would lose.
-if(TARGET aneld-nats)
-  set(complete_node aneld-nats)
-else()
-  set(complete_node aneld)
-endif()
-
 # What any script may use: all that is installed, and the node with fail points.
 add_custom_target(product)
 add_dependencies(product programs failing_aneld)

@@ -11,9 +11,8 @@ target_sources(extra_streams PRIVATE
   send/follow/endings.cpp send/follow/first_scan.cpp send/follow/follower.cpp send/follow/identity.cpp
   send/follow/log_files.cpp send/follow/log_folder.cpp send/follow/log_names.cpp send/follow/origin.cpp
   send/follow/unread_files.cpp send/follow/verdict.cpp)
-target_sources(anel-extras PRIVATE send/resume_errors.cpp send/resuming.cpp)
+target_sources(anel PRIVATE send/resume_errors.cpp send/resuming.cpp)
 
 # Optional: the HTTP gateway.
-target_sources(commands PRIVATE gateway/command.cpp)
 target_sources(extra_streams PRIVATE gateway/body.cpp gateway/receipt.cpp gateway/request.cpp)
-target_sources(anel-extras PRIVATE gateway/expander.cpp gateway/gateway.cpp gateway/outbox.cpp gateway/serve.cpp gateway/tokens.cpp)
+target_sources(anel PRIVATE gateway/expander.cpp gateway/gateway.cpp gateway/outbox.cpp gateway/command.cpp gateway/tokens.cpp)

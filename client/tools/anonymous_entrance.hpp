@@ -6,9 +6,9 @@
 
 #include "anel/options.hpp"
 #include "common/base/result.hpp"
-#include "common/cli/command.hpp"
 #include "common/os/address.hpp"
 #include "common/os/keyless_access.hpp"
+#include "features/command_support/chosen_ring.hpp"
 
 namespace anel::command {
 
@@ -25,8 +25,8 @@ inline Result<void> check_lends_nothing(const std::string& bind, const std::stri
 }
 
 /// Returns the ring's own rule for such a port. The folder may become visible only once the nodes have started.
-[[nodiscard]] inline FindStranger rule_of_ring(const client::Options& ring, FindFolder find_folder) {
-    return [ring, find_folder, folder = find_folder(ring)](int connection) mutable {
+[[nodiscard]] inline FindStranger rule_of_ring(const client::Options& ring) {
+    return [ring, folder = find_folder(ring)](int connection) mutable {
         if (folder.empty()) folder = find_folder(ring);
         return find_stranger(connection, folder);
     };

@@ -8,10 +8,6 @@
 
 #include "common/cli/arguments.hpp"
 
-namespace anel::client {
-struct Options;
-}
-
 namespace anel::command {
 
 struct Command {
@@ -34,19 +30,6 @@ struct Command {
         return options.emplace_back(Option{option, destination, help, value_name});
     }
 };
-
-/// Does the work of a command, or of one of its modes, and returns the exit code. A command that needs an optional
-/// feature is given this function, so that `anel` can have its options and help without containing the feature.
-template <class Flags>
-using Run = std::function<int(const Flags&)>;
-/// Not an exit code. A command returns this, before it has done anything, to be run again by `anel-extras`.
-inline constexpr int needs_extras = -1;
-
-/// Turns the value of `--nodes` into client options, or finds the local ring if it is empty. Fails with
-/// `bad_configuration` or `folder_unusable`. Client commands are given this function because they know nothing of data folders.
-using FindNodes = Result<client::Options> (*)(const std::string& option);
-/// Returns the data folder of the ring with these nodes, or an empty string if this program cannot see it now.
-using FindFolder = std::string (*)(const client::Options& ring);
 
 /// Adds `--nodes`, which defaults to ANEL_NODES.
 void add_nodes_option(Command& command, std::string& nodes);

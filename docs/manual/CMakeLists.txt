@@ -15,19 +15,6 @@ foreach(page anel.1 aneld.8)
   string(REGEX MATCH "[0-9]" section ${page})
   install(FILES ${CMAKE_CURRENT_BINARY_DIR}/${page}.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man${section} COMPONENT programs)
 endforeach()
-# The page of an optional program only refers to that of the program that executes it.
-function(add_page_alias program section original)
-  if(NOT TARGET ${program})
-    return()
-  endif()
-  set(page ${CMAKE_CURRENT_BINARY_DIR}/${program}.${section})
-  file(CONFIGURE OUTPUT ${page} CONTENT ".so man${section}/${original}.${section}\n")
-  add_custom_command(OUTPUT ${page}.gz COMMAND ${GZIP} -9nkf ${page} DEPENDS ${page} VERBATIM)
-  install(FILES ${page}.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man${section} COMPONENT programs)
-  set(pages ${pages} ${page}.gz PARENT_SCOPE)
-endfunction()
-add_page_alias(anel-extras 1 anel)
-add_page_alias(aneld-nats 8 aneld)
 add_custom_command(
   OUTPUT completion/anel completion/_anel
   COMMAND ${CMAKE_COMMAND} -E make_directory completion

@@ -3,5 +3,4 @@
 target_sources(ring_extras PRIVATE
   backup.cpp backup_archives.cpp backup_healing.cpp backup_staging.cpp backup_unchanged.cpp backup_update.cpp claim.cpp
   copy_steps.cpp hold.cpp migrate.cpp restore.cpp restore_limit.cpp)
-target_sources(commands PRIVATE commands/commands.cpp)
-target_sources(anel-extras PRIVATE commands/backup.cpp commands/restore.cpp)
+target_sources(anel PRIVATE commands/backup.cpp commands/migrate.cpp commands/restore.cpp)

@@ -30,10 +30,11 @@ struct ChosenRing {
 /// @param folder  the folder on the command line, or empty
 Result<ChosenRing> choose_ring(const std::string& list, const std::string& folder = {});
 
-/// The FindNodes of the commands that have no folder argument. Fails like choose_ring().
+/// Turns the value of `--nodes` into client options, or finds the local ring if it is empty. Fails like choose_ring().
 Result<client::Options> find_nodes(const std::string& list);
 
-/// The FindFolder of those commands. For listed nodes, that is the default folder, but only if one of them runs on it.
+/// Returns the data folder of the ring with these nodes, or an empty string if this program cannot see it now.
+/// For listed nodes, that is the default folder, but only if one of them runs on it.
 [[nodiscard]] std::string find_folder(const client::Options& ring);
 
 /// Returns the directory of a data folder, which need not exist yet.

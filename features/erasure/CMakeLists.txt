@@ -1,4 +1,3 @@
 # Optional: `anel erase`. Readers, healing and mirrors also need the list of erased messages, so that is in ../reading.
 target_sources(ring_extras PRIVATE erase.cpp journal_hold.cpp other_copies.cpp rewrite.cpp selection.cpp)
-target_sources(commands PRIVATE commands/command.cpp)
-target_sources(anel-extras PRIVATE commands/erase.cpp commands/record.cpp)
+target_sources(anel PRIVATE commands/erase.cpp commands/record.cpp)

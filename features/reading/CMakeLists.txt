@@ -8,11 +8,11 @@ target_sources(command_streams PRIVATE
   commands/read/saved_position.cpp commands/read/searcher.cpp commands/read/short_rows.cpp
   commands/retrying_source.cpp commands/field_rows.cpp commands/message_fields.cpp commands/read/count_rows.cpp
   commands/read/field_counter.cpp)
-target_sources(commands PRIVATE commands/chosen_source.cpp commands/export/command.cpp commands/filter_flags.cpp)
+target_sources(commands PRIVATE commands/chosen_source.cpp commands/filter_flags.cpp)
 target_sources(anel PRIVATE
   commands/reader.cpp commands/mirror/command.cpp commands/mirror/mirror.cpp commands/read/options.cpp
   commands/read/read.cpp commands/read/report.cpp commands/read/start.cpp)
 
 # Optional: `anel export`.
 target_sources(extra_streams PRIVATE commands/export/export_folder.cpp)
-target_sources(anel-extras PRIVATE commands/export/export.cpp)
+target_sources(anel PRIVATE commands/export/export.cpp)

@@ -6,23 +6,18 @@ target_sources(ring_node PRIVATE cluster_health.cpp)
 
 target_sources(ring_replication PRIVATE
   warnings.cpp log/log_entry.cpp log/log_ledger.cpp log/log_ledger_trust.cpp log/log_search.cpp
-  log/recent_rounds.cpp log/round_parts.cpp replica/find_start.cpp replica/local_replica.cpp replica/own_log.cpp
+  log/recent_rounds.cpp log/round_parts.cpp replica/find_start.cpp replica/local_replica.cpp
   replica/refetch.cpp replica/replica_thread.cpp shared/deletion_mark.cpp shared/key_sync.cpp shared/reader_homes.cpp
   shared/shared_rotation.cpp nats/nats_text.cpp)
-target_sources(anel-extras PRIVATE commands/check_ledger.cpp)
 
-find_path(NATS_INCLUDE_DIR nats/nats.h)
-find_library(NATS_LIBRARY nats)
-if(NOT NATS_INCLUDE_DIR OR NOT NATS_LIBRARY)
-  if(ANEL_REQUIRE_FEATURES)
-    message(FATAL_ERROR "aneld-nats needs libnats (libnats-dev on Debian), and ANEL_REQUIRE_FEATURES is on")
-  endif()
-  message(STATUS "Skipping aneld-nats, which replicates a ring across machines: libnats was not found")
-  target_sources(ring_replication PRIVATE nats/no_nats.cpp)
+if(NOT with_nats)
+  target_sources(anel PRIVATE commands/no_nats.cpp)
   return()
 endif()
 
-target_sources(ring_replication PRIVATE
+target_sources(anel PRIVATE commands/check_ledger.cpp)
+target_link_libraries(anel PRIVATE ring_replication)
+target_sources(ring_replication PRIVATE replica/own_log.cpp
   nats/known_servers.cpp nats/nats_check.cpp nats/nats_connection.cpp nats/nats_consumer.cpp nats/nats_doctor.cpp
   nats/nats_engine.cpp nats/nats_log.cpp nats/nats_login.cpp nats/nats_pages.cpp nats/nats_probe.cpp
   nats/nats_register.cpp nats/nats_socket.cpp nats/nats_value.cpp nats/nats_watch.cpp)

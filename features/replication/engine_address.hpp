@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/result.hpp"
+
 namespace anel {
 
 /// "nats://a:4222,b:4222,c:4222/orders" has three servers and the name "orders". Options may follow, as in
@@ -36,5 +38,12 @@ struct EngineAddress {
 /// Redacts an address for display: "nats://me:secret@a:4222/orders" becomes "nats://***@a:4222/orders". A token before
 /// the @ is hidden, too. The text need not be a valid address.
 [[nodiscard]] std::string hide_passwords(std::string_view text);
+
+/// The error of a program that is given an address, but was linked without NATS.
+[[nodiscard]] inline Error built_without_nats() {
+    return {
+        ErrorCode::bad_configuration, "this program was built without NATS",
+        "run ./dev build in your clone, rebuild the Compose demo with ANEL_BUILD_PROGRAMS=all, or install the package"};
+}
 
 }  // namespace anel

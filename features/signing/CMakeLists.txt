@@ -2,7 +2,6 @@
 target_sources(ring_extras PRIVATE
   audit_paths.cpp audited_heads.cpp consistency.cpp excerpt_audit.cpp head.cpp head_list.cpp heads_audit.cpp
   heads_folder.cpp note.cpp proof.cpp signer.cpp stray_text.cpp tree.cpp)
-target_sources(commands PRIVATE commands/commands.cpp)
-target_sources(anel-extras PRIVATE
+target_sources(anel PRIVATE
   commands/export_excerpt.cpp commands/export_report.cpp commands/prove.cpp commands/sign.cpp
   commands/verify_report.cpp commands/verify_signed.cpp)

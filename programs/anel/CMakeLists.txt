@@ -2,7 +2,4 @@
 target_sources(commands PRIVATE command_line.cpp)
 
 add_executable(anel main.cpp completion.cpp help.cpp demo/children.cpp demo/demo.cpp demo/local_ring.cpp demo/up.cpp)
-target_link_libraries(anel PRIVATE commands)
-
-add_executable(anel-extras extras_main.cpp)
-target_link_libraries(anel-extras PRIVATE commands extra_streams ring_extras ring_replication common_http prometheus-cpp::core)
+target_link_libraries(anel PRIVATE commands extra_streams ring_extras common_http prometheus-cpp::core)

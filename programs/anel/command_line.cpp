@@ -20,10 +20,7 @@ namespace {
 constexpr const char* program_summary =
     "Anel: a durable token ring. Messages sent to any node are appended to one file, exactly once.";
 constexpr const char* program_footer =
-    R"(The optional commands, send --resume, send --follow and verify --public-key need the program anel-extras.
-Packages include it, and ./dev build builds it.
-
-Examples:
+    R"(Examples:
   anel up                     start a local ring of five nodes and five clients
   anel send "hello, ring"     send a message and wait until it is durable
   anel watch                  print new messages as they are written

@@ -8,3 +8,9 @@ target_sources(ring_node PRIVATE container_volume.cpp run_node.cpp backend/folde
 
 add_executable(aneld main.cpp)
 target_link_libraries(aneld PRIVATE ring_node)
+if(with_nats)
+  target_sources(aneld PRIVATE nats/health_monitor.cpp nats/replicated_backend.cpp)
+  target_link_libraries(aneld PRIVATE ring_replication)
+else()
+  target_sources(aneld PRIVATE no_nats.cpp)
+endif()

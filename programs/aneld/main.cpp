@@ -1,15 +1,20 @@
-// `aneld`: a node of a ring on one machine. It leaves a ring on several machines to `aneld-nats`.
-#include "common/os/optional_program.hpp"
+// `aneld`: a node of a ring.
+#include <print>
+
+#include "common/os/log.hpp"
+#include "features/settings/command_line.hpp"
 #include "programs/aneld/backend/folder_backend.hpp"
 #include "programs/aneld/run_node.hpp"
-#include "ring/core/version.hpp"
 
 int main(int argc, char** argv) {
     using namespace anel;
-    return run_with_settings(argc, argv, [argv](const Settings& settings) {
-        if (settings.ledger.empty()) return run_node(settings, make_folder_backend);
-        auto error = exec_optional_program("aneld-nats", version_text(), argv);
-        error.cause.insert(0, "ledger (ANEL_LEDGER): ");
-        return exit_status_of(error);
-    });
+    const auto asked = read_command_line({argv + 1, argv + argc});
+    if (!asked) return report_exit(exit_status_of(asked.error()));
+    if (!asked->print.empty()) {
+        std::print("{}", asked->print);
+        return 0;
+    }
+    const auto& settings = asked->settings;
+    return report_exit(settings.ledger.empty() ? run_node(settings, make_folder_backend)
+                                               : run_replicated_node(settings));
 }

@@ -3,7 +3,6 @@
 #include <atomic>
 #include <format>
 #include <functional>
-#include <print>
 #include <thread>
 
 #include "common/base/exit_status.hpp"
@@ -337,14 +336,6 @@ ExitStatus run_node(const Settings& settings, MakeBackend make_backend) {
     if (!entered) return exit_status_of(entered.error());
     keep_others_out_like(settings.data);
     return run_with_restarts(settings, make_backend);
-}
-
-int run_with_settings(int argc, char** argv, const std::function<ExitStatus(const Settings&)>& run) {
-    const auto asked = read_command_line({argv + 1, argv + argc});
-    if (!asked) return report_exit(exit_status_of(asked.error()));
-    if (asked->print.empty()) return report_exit(run(asked->settings));
-    std::print("{}", asked->print);
-    return 0;
 }
 
 }  // namespace anel

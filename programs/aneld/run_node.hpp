@@ -1,7 +1,6 @@
 // Assembles a node from its parts, and runs it until it leaves the ring.
 #pragma once
 
-#include <functional>
 #include <memory>
 
 #include "common/base/exit_status.hpp"
@@ -16,8 +15,7 @@ using MakeBackend = std::unique_ptr<Backend> (*)(const Settings& settings);
 /// Call this before any thread starts, because it switches to the owner of the data folder.
 [[nodiscard]] ExitStatus run_node(const Settings& settings, MakeBackend make_backend);
 
-/// Reads the settings and passes them to `run`, unless they are invalid or the arguments ask for help or the version.
-/// Logs why the node ended, and returns the exit code.
-[[nodiscard]] int run_with_settings(int argc, char** argv, const std::function<ExitStatus(const Settings&)>& run);
+/// Runs a node whose ledger is on NATS. The build links either nats/ or no_nats.cpp, which only says that it cannot.
+[[nodiscard]] ExitStatus run_replicated_node(const Settings& settings);
 
 }  // namespace anel

@@ -155,7 +155,7 @@ stage_clone() {
         export ANEL_BUILD_TARGET=prebuilt
         engine_own
         mkdir -p "$stage/build/release/bin"
-        cp "$1"/{aneld,anel,aneld-nats,anel-extras} "$stage/build/release/bin/"
+        cp "$1"/{aneld,anel} "$stage/build/release/bin/"
         [ ! -d "$1/../lib" ] || cp -r "$1/../lib" "$stage/build/release/"
     fi
 }
@@ -194,25 +194,31 @@ build_image() {
     say "the image is ready"
 }
 
-# has_only_the_demo SERVICE: its image has no optional program and no libnats, and a command that needs one says so.
-has_only_the_demo() {
-    local said code=0
+# answer_to_nats SERVICE: checks that its image has exactly two programs, and prints what its doctor says about a ledger on NATS.
+answer_to_nats() {
+    local said
     said=$(inside "$1" ls /opt/anel | LC_ALL=C sort | xargs)
-    [ "$said" = "LICENSE anel aneld" ] || fail "the demo's image has $said"
-    said=$(inside "$1" find /usr/lib -name 'libnats*')
-    [ -z "$said" ] || fail "the demo's image has $said"
-    said=$(inside "$1" anel backup /ring/shared_data /ring/backup 2>&1) || code=$?
-    [[ $code = 2 && $said == *"/opt/anel/anel-extras, which is missing"*"ANEL_BUILD_PROGRAMS=all"* ]] ||
-        fail "anel backup exits with $code in the demo's image, and says: $said"
+    [ "$said" = "LICENSE anel aneld" ] || fail "the image of $1 has $said"
+    inside "$1" env ANEL_LEDGER=nats://127.0.0.1:1/orders anel doctor /dev/shm 2>&1 | grep 127.0.0.1:1 -A1 || true
 }
 
-# has_all_programs SERVICE: both optional programs run in its image, and are of the same build as the others.
-has_all_programs() {
-    local program
-    for program in anel-extras aneld-nats; do
-        [ "$(inside "$1" "$program" --version)" = "$(inside "$1" "${program%-*}" --version)" ] ||
-            fail "$program does not run in $1, or has another version"
-    done
+# lacks_nats SERVICE: its image has no libnats, and its node says how to get that.
+lacks_nats() {
+    local said code=0
+    said=$(answer_to_nats "$1")
+    [[ $said == *"built without NATS"* ]] || fail "the doctor of the demo's image says: $said"
+    said=$(inside "$1" find /usr/lib -name 'libnats*')
+    [ -z "$said" ] || fail "the demo's image has $said"
+    said=$(inside "$1" env ANEL_LEDGER=nats://127.0.0.1:1/orders aneld 2>&1) || code=$?
+    [[ $code = 2 && $said == *"built without NATS"*"ANEL_BUILD_PROGRAMS=all"* ]] ||
+        fail "aneld exits with $code in the demo's image, and says: $said"
+}
+
+# has_nats SERVICE: the programs of its image try to reach the servers.
+has_nats() {
+    local said
+    said=$(answer_to_nats "$1")
+    [[ $said == *127.0.0.1:1* && $said != *"built without NATS"* ]] || fail "the doctor of $1 says: $said"
 }
 
 gateway_is_ready() { curl -fs -o /dev/null "http://$(host_address gateway 8090)/readyz"; }
@@ -228,6 +234,6 @@ adds_the_gateway() {
     curl -fsS -o /dev/null -H "Authorization: Bearer $token" --data-binary "over HTTP" \
         "http://$(host_address gateway 8090)/message" || fail "the gateway does not accept a message"
     wait_until 60 "the gateway's message is not in output.txt" grep -qx "Mensagem: over HTTP" "$stage/shared_data/output.txt"
-    has_all_programs gateway
+    has_nats gateway
     ring rm -fs gateway >/dev/null 2>&1
 }

@@ -54,7 +54,7 @@ class Compose(unittest.TestCase):
         self.assertGreaterEqual(int(services["cluster_sync_1"]["healthcheck"]["interval"].removesuffix("s")), 15)
         self.assertNotIn("service_healthy", str(services))
 
-    def test_only_the_demo_image_lacks_the_optional_programs(self):
+    def test_only_the_demo_image_lacks_nats(self):
         small = [service["image"] for service in self.ours.values() if "PROGRAMS" in service.get("build", {}).get("args", [])]
         self.assertEqual(small, ["${ANEL_DEMO_IMAGE:-localhost/anel-demo:local}"])
 

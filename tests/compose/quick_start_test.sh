@@ -116,7 +116,7 @@ first_command
 version=$(inside cluster_sync_1 aneld --version)
 [ "$1" != --from-sources ] || [[ $version == *"commit $(git rev-parse --short=8 HEAD)"* ]] ||
     fail "the image does not name the commit of its sources: $version"
-has_only_the_demo cluster_sync_1
+[ "$1" != --from-sources ] || lacks_nats cluster_sync_1
 stays_as_it_is
 adds_the_gateway
 page_of_node_1_goes_on_without_node_0

@@ -6,13 +6,15 @@
 #include <utility>
 #include <vector>
 
+#include "client/tools/send/options.hpp"
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
+#include "features/command_support/chosen_ring.hpp"
 
 namespace anel::command {
 namespace {
 
-Result<int> run_send(const SendOptions& options, const Run<SendOptions>& resume) {
+Result<int> run_send(const SendOptions& options) {
     const auto usage = [](const char* text) { return fail("send", text, exit_usage); };
     if (!options.pull.empty())
         return options.messages.empty() ? send_pulled(options)
@@ -27,10 +29,10 @@ Result<int> run_send(const SendOptions& options, const Run<SendOptions>& resume)
         return usage(
             "--follow takes one file name or pattern, and cannot be combined with message arguments; put a pattern in "
             "quotes, and repeat --follow for each additional log");
-    if (options.dry_run) return resume(options);
+    if (options.dry_run) return send_resuming(options);
     if (options.id.empty()) return usage("--resume and --follow need an --id that stays the same across runs");
     const bool is_stream = options.resume && options.file.empty() && options.messages == std::vector<std::string>{"-"};
-    if (options.messages.empty() || is_stream) return resume(options);
+    if (options.messages.empty() || is_stream) return send_resuming(options);
     return usage(
         "--resume needs either standard input (-) or --file FILE, and cannot be combined with message arguments");
 }
@@ -72,7 +74,7 @@ void add_resume_options(Command& command, SendOptions& options) {
 }  // namespace
 
 Result<client::Options> client_options(const SendOptions& options) {
-    auto wanted = ANEL_TRY(options.find_nodes(options.nodes));
+    auto wanted = ANEL_TRY(find_nodes(options.nodes));
     wanted.client_id = options.id;
     if (options.resume || !options.follow.empty())
         wanted.on_warning = [](const std::string&) {};  // these modes print their own warnings
@@ -86,15 +88,13 @@ Result<client::Options> client_options(const SendOptions& options) {
     return wanted;
 }
 
-Command send_command(FindNodes find_nodes, FindFolder find_folder, const Run<SendOptions>& resume) {
+Command send_command() {
     auto options = std::make_shared<SendOptions>();
-    options->find_nodes = find_nodes;
-    options->find_folder = find_folder;
     auto timeout = std::make_shared<double>(NAN);  // the parser accepts only finite numbers
-    Command command{"send", "Send messages and wait until they are durable", [options, timeout, resume] {
+    Command command{"send", "Send messages and wait until they are durable", [options, timeout] {
                         options->has_timeout = !std::isnan(*timeout);
                         if (options->has_timeout) options->timeout_s = *timeout;
-                        const auto status = run_send(*options, resume);
+                        const auto status = run_send(*options);
                         return status ? *status : fail("send", status.error());
                     }};
     command.add("messages", &options->messages, "Messages to send; - reads lines from standard input", "TEXT");

@@ -8,7 +8,6 @@
 
 #include "anel/options.hpp"
 #include "common/base/result.hpp"
-#include "common/cli/command.hpp"
 
 namespace anel::command {
 
@@ -25,8 +24,6 @@ struct SendOptions {
     std::optional<std::string> idempotency_key;
     std::optional<Timestamp> timestamp;
     std::string nodes;
-    FindNodes find_nodes = nullptr;
-    FindFolder find_folder = nullptr;
     std::string key_file;
     std::size_t first_node = 0;
     double timeout_s = 30;
@@ -58,8 +55,8 @@ Result<int> send_plainly(const SendOptions& options);
 /// Implements `--pull`, which runs until a signal arrives. Returns the exit status.
 /// Fails like client_options().
 Result<int> send_pulled(const SendOptions& options);
-/// Implements `--resume` and `--follow`, which skip the lines sent by earlier runs, and `--dry-run`. This is optional, so
-/// it is in `anel-extras`. Returns the exit status.
+/// Implements `--resume` and `--follow`, which skip the lines sent by earlier runs, and `--dry-run`. Returns the exit
+/// status.
 [[nodiscard]] int send_resuming(const SendOptions& options);
 
 }  // namespace anel::command

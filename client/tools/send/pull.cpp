@@ -79,7 +79,7 @@ Result<std::unique_ptr<PullPort>> bind_pull(const SendOptions& options, const cl
         socket.set(zmq::sockopt::rcvtimeo, receive_timeout_ms);
         socket.set(zmq::sockopt::ipv6, host == "*" || is_ipv6(host));
         if (options.allow_anonymous) socket.bind(tcp_address(host, at->port));
-        else port->listen_with_rule({host, at->port}, rule_of_ring(ring, options.find_folder));
+        else port->listen_with_rule({host, at->port}, rule_of_ring(ring));
         return port;
     } catch (const zmq::error_t& error) {
         return failure(ErrorCode::bad_configuration, error.what(), "choose a free port on this machine");

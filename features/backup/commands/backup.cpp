@@ -2,6 +2,7 @@
 // `anel migrate` copies a stopped ring's ledger once for each destination machine.
 
 #include <format>
+#include <memory>
 #include <print>
 
 #include "common/base/print_error.hpp"
@@ -14,7 +15,6 @@
 #include "common/text/plural.hpp"
 #include "features/backup/backup.hpp"
 #include "features/backup/commands/commands.hpp"
-#include "features/backup/migrate.hpp"
 #include "features/command_support/moved_folder.hpp"
 #include "features/command_support/progress_line.hpp"
 #include "features/monitoring/commands/doctor/running.hpp"
@@ -26,6 +26,14 @@
 
 namespace anel::command {
 namespace {
+
+struct BackupFlags {
+    std::string folder;
+    std::string target;
+    bool update = false;
+    bool verify = false;
+    bool json = false;
+};
 
 /// Returns instructions for restoring the backup. The result is empty if `anel migrate` has closed the source folder,
 /// because a ring cannot be started from such a backup.
@@ -153,8 +161,6 @@ int report_missing_hold(const std::string& folder, const Error& why) {
     return may_delete && why.code != ErrorCode::disk_full ? exit_incomplete : exit_success;
 }
 
-}  // namespace
-
 int run_backup(const BackupFlags& flags) {
     keep_others_out_like(flags.folder);
     const auto begun = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
@@ -189,26 +195,29 @@ int run_backup(const BackupFlags& flags) {
     return hold.error() ? report_missing_hold(flags.folder, *hold.error()) : exit_success;
 }
 
-int run_migrate(const MigrateFlags& flags) {
-    keep_others_out_like(flags.folder);
-    const auto copied =
-        migrate(flags.folder, {flags.targets.begin(), flags.targets.end()}, ProgressLine{"migrate"}.callback());
-    if (!copied) return fail("migrate", copied.error());
-    if (copied->was_copied_before) {
-        std::print("finished: an earlier run already made these copies\n");
-    } else {
-        std::print("copied and verified: {}, {}, {} of output\n", plural(copied->copy.last_round.value, "round"),
-                   plural(copied->copy.last_sequence.value, "message"), plural(copied->copy.output_bytes, "byte"));
-    }
-    if (copied->is_adopted) {
-        std::print("{} is a replica, so the copies start a new ledger that continues from it.\n", flags.folder);
-    }
-    std::print(
-        "{} is now closed: nodes will refuse to start on it.\n"
-        "Move each copy to its machine, and start its node there with ANEL_LEDGER. The node on {} creates the log, and "
-        "the others wait for it.\n",
-        flags.folder, flags.targets.front());
-    return exit_success;
+}  // namespace
+
+Command backup_command() {
+    auto flags = std::make_shared<BackupFlags>();
+    Command command{"backup", "Back up a ledger, even while the ring is running",
+                    [flags] { return run_backup(*flags); }};
+    command.add("folder", &flags->folder, "The data folder", "FOLDER").required = true;
+    command.add("target", &flags->target, "A new or empty folder, or an existing backup with --update", "TARGET")
+        .required = true;
+    command.add("--update", &flags->update, "Incremental backup: copy and verify only what TARGET lacks");
+    command.add("--verify", &flags->verify, "Also verify the existing files in TARGET, and replace damaged files")
+        .needs = {"--update"};
+    command.add("--json", &flags->json, "Print the report as JSON");
+    command.footer =
+        "The backup contains every message acked before the command started, and is verified after copying.\n"
+        "A backup of a replica may be behind if its node is not up to date; the command then prints a warning.\n"
+        "An interrupted update still leaves a restorable backup. Files that retention deletes stay in the backup.\n"
+        "Exit codes: 0 success, 1 the backup is incomplete or the update failed, 2 usage error, no ledger, or TARGET\n"
+        "is not empty (with --update: is in use, or is not a backup of this ledger and history).\n\n"
+        "Examples:\n"
+        "  anel backup --update shared_data /backups/anel    # every few minutes\n"
+        "  anel backup shared_data /backups/monday";
+    return command;
 }
 
 }  // namespace anel::command

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <memory>
 #include <print>
 
 #include "common/cli/console.hpp"
@@ -20,6 +21,15 @@
 
 namespace anel::command {
 namespace {
+
+struct RestoreFlags {
+    std::string backup;
+    std::string folder;
+    std::string retention_bytes;
+    bool accept_loss = false;
+    bool replica = false;
+    bool json = false;
+};
 
 /// If the package's nodes use this folder, returns the mode that the package gives it, and adopts the nodes' umask. The
 /// backup's own mode may come from the tool that downloaded it.
@@ -46,8 +56,6 @@ void print_reservations(const RestoreReport& report, const RestoreFlags& flags) 
             "it does not confirm are rewound\n");
     }
 }
-
-}  // namespace
 
 int run_restore(const RestoreFlags& flags) {
     Values given;
@@ -92,6 +100,32 @@ int run_restore(const RestoreFlags& flags) {
         std::print("This is a standalone ring. To rejoin a ring on several machines, use --replica instead.\n");
     print_restored_keys(flags.folder);
     return exit_success;
+}
+
+}  // namespace
+
+Command restore_command() {
+    auto flags = std::make_shared<RestoreFlags>();
+    Command command{"restore", "Restore a backup into a new data folder", [flags] { return run_restore(*flags); }};
+    command.add("backup", &flags->backup, "A folder made by anel backup; it is never modified", "BACKUP").required =
+        true;
+    command.add("folder", &flags->folder, "A new or empty folder", "FOLDER").required = true;
+    command.add("--accept-loss", &flags->accept_loss, "Restore the rest if parts of the backup are missing or damaged");
+    command.add("--retention-bytes", &flags->retention_bytes,
+                "Leave out the oldest files, so that the output and its index fit in this size, such as 20G", "BYTES");
+    command.add("--replica", &flags->replica, "Restore one machine of a ring whose NATS stream has survived")
+        .excludes = {"--accept-loss"};
+    command.add("--json", &flags->json, "Print the report as JSON");
+    command.footer =
+        "Copies the backup, verifies all of it, and begins a new ledger that continues it. If the command fails, no "
+        "node\n"
+        "will start on FOLDER: fix the cause, and run it again.\n"
+        "Exit codes: 0 success, 1 the backup is incomplete or cannot be copied, 2 usage error, BACKUP is not a backup, "
+        "or\n"
+        "FOLDER is not empty.\n\n"
+        "Example:\n"
+        "  anel restore /backups/anel shared_data";
+    return command;
 }
 
 }  // namespace anel::command

@@ -1,4 +1,4 @@
-// `anel erase`. `anel` contains only command.cpp, which has the options and help. The rest is in `anel-extras`.
+// The options of `anel erase`.
 #pragma once
 
 #include <optional>
@@ -24,8 +24,6 @@ struct EraseFlags {
     bool yes = false;
 };
 
-[[nodiscard]] Command erase_command(const Run<EraseFlags>& run);
-/// Does the work, and returns the exit code.
-[[nodiscard]] int run_erase(const EraseFlags& flags);
+[[nodiscard]] Command erase_command();
 
 }  // namespace anel::command

@@ -1,4 +1,4 @@
-// The command that shows the state of a ring. `anel doctor` is in doctor/command.hpp.
+// The commands that show the state of a ring.
 #pragma once
 
 #include "common/cli/command.hpp"
@@ -6,5 +6,6 @@
 namespace anel::command {
 
 [[nodiscard]] Command status_command();
+[[nodiscard]] Command doctor_command();
 
 }  // namespace anel::command

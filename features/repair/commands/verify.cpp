@@ -173,11 +173,10 @@ int print_verdict(const VerifyFlags& flags, const std::string& folder, VerifyRep
     return report.difference ? fail("verify", *report.difference, exit_differs) : exit_success;
 }
 
-Command verify_command(const Run<VerifyFlags>& verify_signed) {
+Command verify_command() {
     auto flags = std::make_shared<VerifyFlags>();
-    Command command{"verify", "Check the output against the ledger", [flags, verify_signed] {
-                        return flags->public_key ? verify_signed(*flags) : verify_checksums(*flags);
-                    }};
+    Command command{"verify", "Check the output against the ledger",
+                    [flags] { return flags->public_key ? verify_signed(*flags) : verify_checksums(*flags); }};
     add_folder_argument(command, flags->folder);
     command.add("--journal", &flags->journal, "Check only the output that the journal still covers");
     command.add("--quiet", &flags->quiet, "Print only differences");

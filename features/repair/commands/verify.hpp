@@ -1,4 +1,4 @@
-// `anel verify` checks the output against the ledger. With a public key it is an audit, which the signing feature
+// `anel verify` checks the output against the ledger. With a public key it is an audit, which verify_signed.cpp
 // builds from the steps below.
 #pragma once
 
@@ -29,8 +29,7 @@ struct VerifyFlags {
     bool json = false;
 };
 
-/// @param verify_signed  implements `--public-key`
-[[nodiscard]] Command verify_command(const Run<VerifyFlags>& verify_signed);
+[[nodiscard]] Command verify_command();
 
 // The files of a report (docs/reference/audit.md).
 inline constexpr const char* report_rows_name = "rows.csv";
@@ -60,5 +59,8 @@ struct AuditOutcome {
 /// Prints the report in the form that the flags ask for, and returns the exit code.
 [[nodiscard]] int print_verdict(const VerifyFlags& flags, const std::string& folder, VerifyReport report,
                                 const std::optional<AuditOutcome>& audit);
+
+/// `anel verify --public-key`: audits a folder or an excerpt, or checks a proof or a report.
+[[nodiscard]] int verify_signed(const VerifyFlags& flags);
 
 }  // namespace anel::command

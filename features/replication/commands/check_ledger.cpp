@@ -1,5 +1,5 @@
-#include "features/replication/commands/check_ledger.hpp"
-
+// What `anel doctor` checks if ANEL_LEDGER is set.
+#include "features/monitoring/commands/doctor/checks.hpp"
 #include "features/replication/replica/own_log.hpp"
 #include "ring/ledger/ledger_file.hpp"
 

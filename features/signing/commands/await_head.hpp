@@ -10,6 +10,9 @@
 
 namespace anel::command {
 
+/// How long a command waits for a message to be signed.
+inline constexpr double head_timeout_s = 5;
+
 struct CoveredHeads {
     signing::HeadList list;
     signing::Head covering;

@@ -11,12 +11,12 @@
 #include "common/files/io/durable_file.hpp"
 #include "common/files/users/privilege.hpp"
 #include "features/command_support/progress_line.hpp"
+#include "features/reading/commands/export/command.hpp"
 #include "features/reading/commands/read_exit_code.hpp"
 #include "features/reading/commands/time_text.hpp"
 #include "features/reading/folder_reader.hpp"
 #include "features/signing/audited_heads.hpp"
 #include "features/signing/commands/audit_target.hpp"
-#include "features/signing/commands/commands.hpp"
 #include "features/signing/excerpt_audit.hpp"
 #include "features/signing/heads_folder.hpp"
 

@@ -10,6 +10,7 @@
 #include "common/reading/tailer.hpp"
 #include "common/text/plural.hpp"
 #include "features/command_support/progress_line.hpp"
+#include "features/reading/commands/export/command.hpp"
 #include "features/reading/commands/read/filtered_source.hpp"
 #include "features/reading/commands/read/stopping.hpp"
 #include "features/reading/commands/read_exit_code.hpp"
@@ -17,7 +18,6 @@
 #include "features/signing/audit_paths.hpp"
 #include "features/signing/commands/audit_target.hpp"
 #include "features/signing/commands/await_head.hpp"
-#include "features/signing/commands/commands.hpp"
 #include "features/signing/commands/report.hpp"
 
 namespace anel::command {

@@ -1,6 +1,7 @@
 // `anel prove`: prints the proof that one message is in a signed tree, or that a head extends an older one.
 
 #include <format>
+#include <memory>
 #include <print>
 
 #include "common/base/try.hpp"
@@ -19,6 +20,17 @@
 
 namespace anel::command {
 namespace {
+
+struct ProveFlags {
+    std::string sequence;  ///< with --from, this holds the first folder or feed instead
+    std::vector<std::string> where;
+    std::string from;
+    std::string to;
+    std::string heads;
+    std::string key_file;
+    double timeout_s = head_timeout_s;
+    bool json = false;
+};
 
 ReadResult<signing::Proof> make_proof(MessageSource& source, signing::Prover prover) {
     while (const auto range = prover.next_range()) {
@@ -91,8 +103,33 @@ int prove_consistency(ProveFlags flags) {
     return exit_success;
 }
 
+int run_prove(const ProveFlags& flags) { return flags.from.empty() ? prove_message(flags) : prove_consistency(flags); }
+
 }  // namespace
 
-int run_prove(const ProveFlags& flags) { return flags.from.empty() ? prove_message(flags) : prove_consistency(flags); }
+Command prove_command() {
+    auto flags = std::make_shared<ProveFlags>();
+    Command command{"prove", "Print an inclusion proof for a message, or a consistency proof for two heads",
+                    [flags] { return run_prove(*flags); }};
+    command.add("sequence", &flags->sequence, "The message's sequence; omit it with --from", "N");
+    add_where_option(command, flags->where);
+    command.add("--heads", &flags->heads, "The folder that anel sign writes, or a copy of it", "DIR").required = true;
+    command.add("--from", &flags->from, "Prove that the newest head extends this older head, given as a file or a size",
+                "HEAD|SIZE");
+    command.add("--to", &flags->to, "Use this head instead of the newest", "HEAD").needs = "--from";
+    add_timeout_option(command, flags->timeout_s, "How long to wait for a head that covers the message", 0);
+    command.add("--json", &flags->json, "Print the proof as JSON");
+    add_key_option(command, flags->key_file);
+    command.footer =
+        "A proof contains hashes and a signed head, but no other messages. Checking it requires only the public key.\n"
+        "Exit codes: 0 success, 1 the message is not signed, messages needed for the proof were deleted or changed, "
+        "or\n"
+        "the heads contradict each other, 2 usage error or no ledger, 4 no feed responded.\n\n"
+        "Examples:\n"
+        "  anel prove 42 shared_data --heads heads > 42.tlog-proof\n"
+        "  anel verify --proof 42.tlog-proof --public-key signing.key.pub\n"
+        "  anel prove --from held.head shared_data --heads heads > since-held.proof";
+    return command;
+}
 
 }  // namespace anel::command

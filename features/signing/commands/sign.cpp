@@ -2,6 +2,7 @@
 #include <fcntl.h>
 
 #include <format>
+#include <memory>
 #include <print>
 
 #include "common/base/print_error.hpp"
@@ -21,6 +22,20 @@
 
 namespace anel::command {
 namespace {
+
+struct SignFlags {
+    std::vector<std::string> where;
+    std::string heads;
+    std::string signing_key;
+    std::string new_key;
+    std::string key_file;
+    std::string reader{signer_name_prefix};
+    std::optional<std::int64_t> first;
+    std::uint64_t interval_ms = 1000;
+    bool unnamed = false;
+    bool until_end = false;
+    bool json = false;
+};
 
 Result<void> make_signing_key(const SignFlags& flags) {
     const auto key = ANEL_TRY(signing::SigningKey::make(flags.new_key));
@@ -235,8 +250,6 @@ private:
     bool is_moved_ = false;
 };
 
-}  // namespace
-
 int run_sign(const SignFlags& flags) {
     if (!flags.new_key.empty()) {
         const auto made = make_signing_key(flags);
@@ -248,6 +261,42 @@ int run_sign(const SignFlags& flags) {
     if (!signer) return fail("sign", signer.error());
     notify_ready();
     return Signing{flags, *chosen, *signer}.run();
+}
+
+}  // namespace
+
+Command sign_command() {
+    auto flags = std::make_shared<SignFlags>();
+    Command command{"sign", "Tail the output and sign it, to make tampering detectable",
+                    [flags] { return run_sign(*flags); }};
+    add_where_option(command, flags->where);
+    command.add("--signing-key", &flags->signing_key, "The secret key", "FILE").required = true;
+    command.add("--heads", &flags->heads, "Folder for the signed heads, created if missing", "DIR");
+    command.add("--first", &flags->first, "Start a new tree at this sequence (default: the oldest message)", "N");
+    command
+        .add("--interval-ms", in_milliseconds(&flags->interval_ms, 0), "Maximum delay before a message is signed", "MS")
+        .show_default = true;
+    command.add("--reader", &flags->reader, "Reader name, so that retention waits for the signer", "NAME")
+        .show_default = true;
+    command.add("--unnamed", &flags->unnamed, "Do not register a reader, for example on a read-only folder")
+        .excludes = {"--reader"};
+    command.add("--until-end", &flags->until_end, "Stop after signing up to the current end of the output");
+    command
+        .add("--new-key", &flags->new_key,
+             "Generate a key with this name and exit; writes the --signing-key file and its .pub file", "NAME")
+        .excludes = {"where", "--heads", "--first", "--until-end"};
+    command.add("--json", &flags->json, "Print the new key or the final summary as JSON");
+    add_key_option(command, flags->key_file);
+    command.footer =
+        "Run it on a separate machine, or as a separate user. It is safe to kill, and resumes from its newest head.\n"
+        "Use anel verify to check a folder against the heads, and anel prove to prove a single message.\n"
+        "Exit codes: 0 success, or stopped while waiting for messages, 1 messages were deleted or damaged, signed\n"
+        "messages are missing from the ledger, a file cannot be written, or signing was interrupted, 2 usage\n"
+        "error or no ledger, 4 no feed responded (only with --until-end).\n\n"
+        "Examples:\n"
+        "  anel sign --new-key example.com/orders --signing-key signing.key\n"
+        "  anel sign 127.0.0.1:7001..7003 --signing-key signing.key --heads heads";
+    return command;
 }
 
 }  // namespace anel::command

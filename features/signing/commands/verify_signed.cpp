@@ -10,7 +10,7 @@
 #include "common/protocol/limits.hpp"
 #include "features/command_support/progress_line.hpp"
 #include "features/repair/commands/report_json.hpp"
-#include "features/signing/commands/commands.hpp"
+#include "features/repair/commands/verify.hpp"
 #include "features/signing/commands/report.hpp"
 #include "features/signing/consistency.hpp"
 #include "features/signing/excerpt_audit.hpp"

@@ -120,4 +120,9 @@ void Children::stop(const std::string& name_prefix, std::chrono::milliseconds ti
     }
 }
 
+std::filesystem::path program_folder() {
+    std::error_code error;
+    return std::filesystem::read_symlink("/proc/self/exe", error).parent_path();
+}
+
 }  // namespace anel::command

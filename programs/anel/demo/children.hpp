@@ -50,4 +50,7 @@ private:
     std::vector<Child> children_;
 };
 
+/// Returns the folder that contains the running executable, or an empty path if it is unknown.
+[[nodiscard]] std::filesystem::path program_folder();
+
 }  // namespace anel::command

@@ -9,7 +9,6 @@
 #include "common/base/try.hpp"
 #include "common/cli/console.hpp"
 #include "common/os/address.hpp"
-#include "common/os/optional_program.hpp"
 #include "common/protocol/limits.hpp"
 #include "features/monitoring/commands/status/ask_nodes.hpp"
 

@@ -19,7 +19,6 @@
 #include "common/files/io/durable_file.hpp"
 #include "common/files/users/permission_scope.hpp"
 #include "common/files/users/privilege.hpp"
-#include "common/os/optional_program.hpp"
 #include "common/reading/tailer.hpp"
 #include "common/text/concat.hpp"
 #include "common/text/plural.hpp"

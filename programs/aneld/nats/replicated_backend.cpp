@@ -1,4 +1,5 @@
-
+// The backend for a ring on several machines. The NATS servers listed in ANEL_LEDGER store the log, and each node keeps
+// a replica in its data folder.
 #include <atomic>
 #include <format>
 #include <future>
@@ -19,7 +20,7 @@
 #include "features/replication/shared/shared_rotation.hpp"
 #include "features/settings/own_address.hpp"
 #include "programs/aneld/nats/health_monitor.hpp"
-#include "programs/aneld/nats/replicated_backend.hpp"
+#include "programs/aneld/run_node.hpp"
 #include "ring/ledger/register_files.hpp"
 
 namespace anel {
@@ -195,10 +196,12 @@ private:
     Worker path_worker_{"anel-path-check"};  ///< declared last because it uses the ledger
 };
 
-}  // namespace
-
 std::unique_ptr<Backend> make_replicated_backend(const Settings& settings) {
     return std::make_unique<ReplicatedBackend>(settings);
 }
+
+}  // namespace
+
+ExitStatus run_replicated_node(const Settings& settings) { return run_node(settings, make_replicated_backend); }
 
 }  // namespace anel

@@ -80,7 +80,7 @@ build_programs() {
     quietly cmake -S "$root" --preset release -B "$build/anel" "${cross[@]}" -DANEL_TESTS=OFF -DANEL_PACKAGING=OFF \
         -DCMAKE_EXE_LINKER_FLAGS="$link_flags $build/lookups.o $(thread_functions)" \
         -DNATS_LIBRARY="$prefix/lib/libnats_static.a" \
-        -DANEL_WERROR="${ANEL_WERROR:-OFF}" -DANEL_REQUIRE_FEATURES=ON -DBoost_USE_STATIC_LIBS=ON \
+        -DANEL_WERROR="${ANEL_WERROR:-OFF}" -DANEL_NATS=ON -DBoost_USE_STATIC_LIBS=ON \
         -DCMAKE_CXX_STANDARD_LIBRARIES="-lsodium -lssl -lcrypto -lzstd -lz"
     rm -f "$build"/anel/bin/* # Ninja does not know that they depend on lookups.o
     quietly cmake --build "$build/anel" --target programs
@@ -103,7 +103,7 @@ build_libraries
 build_programs
 folder=$work/$archive # used by image.sh
 rm -rf "$folder"
-install -D -t "$folder/bin" --strip --strip-program="$triplet-strip" "$build"/anel/bin/{aneld,anel,aneld-nats,anel-extras}
+install -D -t "$folder/bin" --strip --strip-program="$triplet-strip" "$build"/anel/bin/{aneld,anel}
 cp "$root/LICENSE" "$folder/"
 copy_licences "$folder/licences"
 pack --gzip --file "$dist/$archive.tar.gz" -C "$work" "$archive"

@@ -22,6 +22,6 @@ foreach(name encode encode_control decode_control encode_link decode_link protoc
   target_compile_definitions(todays_functions PRIVATE ${name}=todays_${name})
 endforeach()
 target_link_libraries(todays_functions PRIVATE anel_common msgpack::cxx)
-add_executable(later_aneld $<TARGET_OBJECTS:${complete_node}> later_release.cpp)
-target_link_libraries(later_aneld PRIVATE todays_functions $<TARGET_PROPERTY:${complete_node},LINK_LIBRARIES>)
+add_executable(later_aneld $<TARGET_OBJECTS:aneld> later_release.cpp)
+target_link_libraries(later_aneld PRIVATE todays_functions $<TARGET_PROPERTY:aneld,LINK_LIBRARIES>)
 target_link_options(later_aneld PRIVATE -Wl,--allow-multiple-definition)

@@ -27,7 +27,7 @@ class Files(unittest.TestCase):
         self.assertEqual(set(re.findall(r"(?m)^(.*): OK$", checked)), {path.name for path in DIST.iterdir()} - {"SHA256SUMS"})
 
     def test_the_archives_and_images_have_all_programs(self):
-        programs = {"aneld", "anel", "aneld-nats", "anel-extras"}
+        programs = {"aneld", "anel"}
         for processor in PROCESSORS:
             self.assertEqual({path.name for path in extract_programs(processor, self.folder).iterdir()}, programs)
             extract(artefact(f"anel-*-image-{processor}.tar.gz"), self.folder)

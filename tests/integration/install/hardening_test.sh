@@ -5,7 +5,7 @@
 #   hardening_test.sh BIN_DIR
 set -euo pipefail
 
-for program in "$1"/{aneld,anel} "$1"/anel*-*; do  # aneld-nats is there only with libnats
+for program in "$1"/{aneld,anel}; do
     headers=$(readelf -hldW "$program")
     symbols=$(readelf --dyn-syms -W "$program")
     for wanted in "Type: +DYN" "GNU_RELRO" "Flags: NOW" "GNU_STACK .* RW "; do

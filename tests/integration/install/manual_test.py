@@ -68,15 +68,6 @@ class Manuals(unittest.TestCase):
         for section in ("NAME", "SYNOPSIS", "OPTIONS", "EXIT STATUS", "FILES", "SEE ALSO"):
             self.assertRegex(page, rf"(?m)^{section}$")
 
-    def test_the_man_page_of_an_optional_program_is_that_of_its_caller(self):
-        prefix = self.enterContext(tempfile.TemporaryDirectory())
-        run("cmake", "--install", BUILT, "--component", "programs", "--prefix", prefix)
-        for program in BINARIES.glob("anel*-*"):
-            page, original = (run("man", "--manpath", f"{prefix}/share/man", name, env={"LC_ALL": "C", "PATH": "/usr/bin:/bin"}).stdout
-                              for name in (program.name, program.name.split("-")[0]))
-            self.assertEqual(page, original)
-            self.assertIn(program.name, page)
-
     def test_man_pages_show_the_version(self):
         version = run(BINARIES / "aneld", "--version").stdout.strip()
         self.assertIn(version, self.page("aneld.8.gz"))

@@ -44,7 +44,6 @@ check_content() {
     local list=$stage/list wanted strange
     dpkg-deb -c "$package" >"$list"
     for wanted in ./usr/bin/aneld ./usr/bin/anel ./usr/share/man/man1/anel.1.gz ./usr/share/man/man8/aneld.8.gz \
-        ./usr/bin/aneld-nats ./usr/bin/anel-extras ./usr/share/man/man1/anel-extras.1.gz ./usr/share/man/man8/aneld-nats.8.gz \
         ./usr/share/bash-completion/completions/anel ./usr/share/zsh/vendor-completions/_anel \
         ./usr/lib/systemd/system/aneld@.service ./etc/anel/aneld.env ./usr/share/doc/anel/copyright \
         ./usr/share/doc/anel/changelog.gz ./usr/share/anel/alarms.yml ./usr/share/doc/anel/README.md \

@@ -70,8 +70,7 @@ quiet_dpkg() { dpkg "$@" >/tmp/dpkg.log 2>&1 || { cat /tmp/dpkg.log; fail "dpkg 
 
 installed() {
     quiet_dpkg -i "$package"
-    [ "$(anel-extras --version)" = "$(anel --version)" ] || fail "anel-extras does not run, or has another version"
-    [ "$(aneld-nats --version)" = "$(aneld --version)" ] || fail "aneld-nats does not run, or has another version"
+    [ "$(dpkg -L anel | grep ^/usr/bin/ | sort | xargs)" = "/usr/bin/anel /usr/bin/aneld" ] || fail "the package has other programs"
     [ "$(owner $data)" = anel:anel ] || fail "$data belongs to $(owner $data)"
     [ "$(getent passwd anel | cut -d: -f7)" = /usr/sbin/nologin ] || fail "the user may log in: $(getent passwd anel)"
     systemd-analyze verify --man=no "$unit" 2>/tmp/verify.log || true

@@ -1,6 +1,5 @@
 # Tests of what all commands share, and the demo.
 anel_test(first_use SANITIZED)
-anel_test(optional_programs)
 anel_test(saved_files SANITIZED)
 anel_test(terminal SANITIZED)
 anel_test(privilege TIER full PACKAGES iproute2)  # it starts two thousand programs

@@ -10,12 +10,10 @@ from tests.support.readers import ANEL
 
 
 class NoProc(unittest.TestCase):
-    def test_an_optional_command_asks_for_proc_and_works_once_it_is_mounted(self):
+    def test_a_command_works_without_proc(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
-        script = 'mount -t tmpfs none /proc; "$@"; echo "exit code $?" >&2; mount -t proc proc /proc && "$@"'
-        done = subprocess.run(["unshare", "--mount", "sh", "-c", script, "sh", ANEL, "sign", "--new-key", "example.org/log",
-                               "--signing-key", "key"], cwd=folder, capture_output=True, text=True, timeout=TIMEOUT, check=True)
-        self.assertIn("anel sign: cannot locate the program anel-extras: mount /proc\nexit code 2\n", done.stderr)
+        subprocess.run(["unshare", "--mount", "sh", "-c", 'mount -t tmpfs none /proc && "$@"', "sh", ANEL, "sign", "--new-key",
+                        "example.org/log", "--signing-key", "key"], cwd=folder, timeout=TIMEOUT, check=True)
         self.assertIn("key", os.listdir(folder))
 
 

@@ -3,7 +3,7 @@ add_executable(unit_replication log_ledger_test.cpp key_sync_test.cpp nats_text_
 target_link_libraries(unit_replication PRIVATE ring_replication ring_extras fail_points)
 anel_test(replication TIER full SANITIZED ASAN TSAN COMMAND ${in_memory} $<TARGET_FILE:unit_replication>)
 target_sources(unit_replication PRIVATE growing_timeout_test.cpp migrate_test.cpp diverged_log_test.cpp refetch_test.cpp)
-if(NATS_INCLUDE_DIR AND NATS_LIBRARY)
+if(with_nats)
   target_sources(unit_replication PRIVATE https_test.cpp slow_nats_test.cpp)
   target_include_directories(unit_replication SYSTEM PRIVATE ${NATS_INCLUDE_DIR})
 endif()

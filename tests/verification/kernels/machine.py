@@ -11,7 +11,7 @@ from tests.support.harness import BINARIES
 from tests.verification.kernels.disk import FILE_SYSTEMS, MARK_BLOCK, Disk
 from tests.verification.kernels.guest import REPOSITORY, TIMEOUT, Guest, skip_file
 
-ANEL_PROGRAMS = [pathlib.Path(BINARIES, name) for name in ("anel", "aneld", "anel-extras", "aneld-nats")]
+ANEL_PROGRAMS = [pathlib.Path(BINARIES, name) for name in ("anel", "aneld")]
 HERE = pathlib.Path(__file__).resolve().parent
 
 Report = collections.namedtuple("Report", "code output")

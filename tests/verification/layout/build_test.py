@@ -52,19 +52,18 @@ class Build(unittest.TestCase):
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("Boost.Context", done.stdout)
 
-    def test_the_programs_of_the_demo_compile_no_optional_feature(self):
-        self.configure("--preset", "dev")
-        optional = r"(?:features/(?:backup|signing|replication/(?:log|nats))|aneld/nats|tools/(?:gateway|send/follow))/\S*\.cpp$"
-        self.assertCountEqual(re.findall(optional, self.commands_for("aneld", "anel"), re.MULTILINE),
-                              ["features/backup/commands/commands.cpp", "features/signing/commands/commands.cpp",
-                               "tools/gateway/command.cpp"], "only their options and help")
+    def test_without_nats_none_of_its_code_is_compiled_and_adding_it_recompiles_nothing(self):
+        self.configure("--preset", "dev", "-DANEL_NATS=OFF")
+        without = set(re.findall(r"(?m)^.* -c \S+$", self.commands_for("programs")))
+        self.assertEqual([line for line in without if re.search(r"/(nats|replication/(log|shared))/|libnats", line)], [])
+        self.configure("--preset", "dev", "-DANEL_NATS=ON")
+        gone = without - set(self.commands_for("programs").splitlines())
+        self.assertEqual([line.rpartition("/")[2] for line in gone], ["no_nats.cpp"] * 2)
 
-    def test_a_feature_without_its_library_is_skipped_unless_all_are_required(self):
-        done = self.cmake("-G", "Ninja", "-DNATS_LIBRARY=")
-        self.assertIn("Skipping aneld-nats", done.stdout)
-        self.assertNotIn("-o bin/aneld-nats", self.commands_for("all"))
-        self.assertIn("-o bin/anel-extras", self.commands_for("all"))
-        done = self.cmake("-DANEL_REQUIRE_FEATURES=ON")
+    def test_nats_is_skipped_without_its_library_unless_it_is_required(self):
+        self.assertIn("Skipping NATS", self.cmake("-G", "Ninja", "-DNATS_LIBRARY=").stdout)
+        self.assertIn("no_nats", self.commands_for("aneld"))
+        done = self.cmake("-DANEL_NATS=ON")
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("needs libnats", done.stderr)
 

@@ -195,13 +195,6 @@ class Layering(unittest.TestCase):
             (root / FEATURES / feature / "code.cpp").write_text(f"#include <{FEATURES}/{used}/api.hpp>\n")
         self.assertEqual(set(cycle_of_features(root)), {"a", "b", "c"})
 
-    def test_the_programs_of_the_demo_contain_no_optional_feature(self):
-        optional = ["anel::update_backup(*", "anel::signing::*", "anel::command::Gateway::*", "anel::command::open_follower(*",
-                    "anel::LogLedger::*"]
-        for program, wanted in {"aneld": [], "anel": [], "anel-extras": optional}.items():
-            symbols = subprocess.check_output(["nm", "--demangle", "--just-symbols", self.BUILD / "bin" / program], text=True)
-            self.assertEqual([one for one in optional if fnmatch.filter(symbols.splitlines(), one)], wanted, program)
-
     def test_the_core_uses_no_sockets_files_clocks_threads_or_randomness(self):
         self.assertEqual(matching(calls_of(self.BUILD / "ring/core/libring_core.a"), IMPURE_SYMBOLS + FILE_SYMBOLS), [])
 

@@ -42,4 +42,8 @@ using Findings = std::vector<Finding>;
 /// Checks that this machine's clock is not behind the last change of output.txt in this data folder.
 [[nodiscard]] Finding check_clock(const std::string& folder);
 
+/// Checks the servers at the address in ANEL_LEDGER, and that the data folder belongs to their ledger. The build links
+/// either check_ledger.cpp or no_nats.cpp.
+[[nodiscard]] Finding check_ledger(const Settings& settings);
+
 }  // namespace anel::command::doctor

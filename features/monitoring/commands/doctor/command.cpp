@@ -1,3 +1,4 @@
+// `anel doctor` checks the prerequisites for running a node on this machine. It also works while the node is running.
 #include <unistd.h>
 
 #include <algorithm>
@@ -17,7 +18,8 @@
 #include "common/text/plural.hpp"
 #include "features/command_support/files_of_root.hpp"
 #include "features/command_support/this_machine.hpp"
-#include "features/monitoring/commands/doctor/command.hpp"
+#include "features/monitoring/commands/commands.hpp"
+#include "features/monitoring/commands/doctor/checks.hpp"
 #include "features/settings/command_line.hpp"
 
 namespace anel::command {
@@ -122,20 +124,19 @@ bool is_denied(const std::string& folder) {
     return !writable && writable.error().error_number == EACCES;
 }
 
-int run_doctor(const DoctorOptions& options, CheckLedger check_ledger) {
+int run_doctor(const DoctorOptions& options) {
     const auto timeout_ms = timeout_ms_of(options.timeout_s);
     const auto variables = variables_of(options);
     const auto nodes = settings_of(options, variables);
     if (!nodes) return fail("doctor", nodes.error().message(), exit_usage);
     const auto* settings = &nodes->front();
-    if (!settings->ledger.empty() && !options.file_system && check_ledger == nullptr) return needs_extras;
     if (!package_nodes_of(settings->data).empty() && is_denied(settings->data))
         return fail("doctor", std::format("{} belongs to the package's user: run sudo anel doctor", settings->data),
                     exit_usage);
     // These two read the caller's credentials, so they come before we act as the folder's owner.
     const auto access = status_access(settings->data, options.key_file);
     const bool has_servers = !settings->ledger.empty() && !options.file_system;
-    const auto of_servers = has_servers ? std::optional{check_ledger(*settings)} : std::nullopt;
+    const auto of_servers = has_servers ? std::optional{doctor::check_ledger(*settings)} : std::nullopt;
     if (const auto entered = enter_data_folder(settings->data); !entered) return fail("doctor", entered.error());
     if (options.file_system) return report({doctor::check_file_system(settings->data)}, options);
     const auto clients = options.nodes.empty() ? std::vector<std::string>{} : client::parse_nodes(options.nodes);
@@ -161,10 +162,10 @@ int run_doctor(const DoctorOptions& options, CheckLedger check_ledger) {
 
 }  // namespace
 
-Command doctor_command(CheckLedger check_ledger) {
+Command doctor_command() {
     auto options = std::make_shared<DoctorOptions>();
     Command command{"doctor", "Diagnose problems with the nodes on this machine",
-                    [options, check_ledger] { return run_doctor(*options, check_ledger); }};
+                    [options] { return run_doctor(*options); }};
     const auto pass_on = [&](const std::string& flag, const std::string& help, const std::string& value_name) {
         command.add(
             flag, [options, flag](const std::string& value) { options->passed_on[flag] = value; }, help, value_name);

@@ -1,6 +1,4 @@
 // `anel export`: converts rotated output files to JSON Lines or CSV, or copies them for an audit.
-//
-// `anel` contains only command.cpp, which has the options and help. The rest of this folder is in `anel-extras`.
 #pragma once
 
 #include <optional>
@@ -31,8 +29,10 @@ struct ExportFlags {
     }
 };
 
-[[nodiscard]] Command export_command(const Run<ExportFlags>& run);
-/// Does the work without `--heads`, and returns the exit code.
-[[nodiscard]] int export_rows(const ExportFlags& flags);
+[[nodiscard]] Command export_command();
+/// `anel export --heads`: creates an excerpt, checks it against its heads, and prints what it holds.
+[[nodiscard]] int export_excerpt(const ExportFlags& flags);
+/// `anel export --heads` with a filter or `--csv`: creates a report.
+[[nodiscard]] int export_report(const ExportFlags& flags);
 
 }  // namespace anel::command
