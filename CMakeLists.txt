@@ -128,10 +128,9 @@ if(NOT ANEL_PROGRAMS)
   return()
 endif()
 
-add_subdirectory(ring)
-add_subdirectory(programs)  # before the features, which add their sources to its targets
-add_subdirectory(features)
-add_subdirectory(client/tools)
+foreach(folder ring store programs/shared programs/aneld programs/anel)
+  add_subdirectory(${folder})
+endforeach()
 
 add_custom_target(programs)
 add_dependencies(programs aneld anel)

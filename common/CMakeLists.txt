@@ -13,7 +13,6 @@ if(NOT ANEL_PROGRAMS)
 endif()
 
 add_library(common_system STATIC
-  cli/arguments.cpp cli/command.cpp cli/console.cpp cli/quantity.cpp cli/shell_command.cpp
   files/io/bad_blocks.cpp files/io/durable_file.cpp files/io/env.cpp files/io/file.cpp files/io/file_lock.cpp
   files/io/folder.cpp files/io/handle.cpp files/io/io_errors.cpp files/io/mapped_page.cpp files/io/reading.cpp
   files/io/stored_bytes.cpp files/io/state_lock.cpp files/io/system_calls.cpp
@@ -25,7 +24,7 @@ add_library(common_system STATIC
   os/acceptor.cpp os/address.cpp os/cgroup.cpp os/keyless_access.cpp os/log.cpp os/log_writer.cpp
   os/peer_owner.cpp os/systemd.cpp os/worker.cpp)
 target_link_libraries(common_system PUBLIC anel_common Threads::Threads
-                      PRIVATE PkgConfig::zmq Boost::program_options OpenSSL::Crypto ${ISAL_LIBRARY})
+                      PRIVATE PkgConfig::zmq OpenSSL::Crypto ${ISAL_LIBRARY})
 target_include_directories(common_system SYSTEM PRIVATE ${ISAL_INCLUDE_DIR})
 
 # An object and not an archive, so that its functions take the place of the C library's. It comes with ring_transport.

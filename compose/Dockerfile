@@ -70,7 +70,7 @@ WORKDIR /src
 COPY LICENSE CMakeLists.txt CMakePresets.json ./
 COPY common common
 COPY ring ring
-COPY features features
+COPY store store
 COPY programs programs
 COPY client client
 RUN cmake --preset release -DANEL_TESTS=OFF -DANEL_PACKAGING=OFF -DANEL_NATS=OFF \

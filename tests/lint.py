@@ -74,7 +74,7 @@ def sources_of(unit):
 
 
 def is_product(file):
-    return file.relative_to(ROOT).parts[0] in ("common", "client", "ring", "features", "programs")
+    return file.relative_to(ROOT).parts[0] in ("common", "client", "ring", "store", "programs")
 
 
 def units_to_compile(units, changed, lost_includes):

@@ -83,7 +83,7 @@ TESTS_OF_SOURCES = {
     "ring/driver": "simulation process.ring chaos nats",
     "ring/example": "process.ring.small_node",
     "programs/aneld": "process.ring unit process.client chaos compatibility",
-    "features/settings": "unit.transport process.ring.configuration docs.reference",
+    "programs/shared/settings": "unit.transport process.ring.configuration docs.reference",
     "programs/anel": "process.cli install.manual",
     "programs/package": "package compose.quick_start",
     FEATURES: "chaos.operator",

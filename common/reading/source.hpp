@@ -1,4 +1,4 @@
-// The interface for reading a ledger, either from a folder (features/reading) or through a feed
+// The interface for reading a ledger, either from a folder (store/read) or through a feed
 // (client/src/feed_source.hpp). The node that serves a feed reads from its own folder, so the two implementations
 // behave the same.
 #pragma once

@@ -1,4 +1,4 @@
-# Turns one --help (common/cli/arguments.hpp) into man page source.
+# Turns one --help (programs/shared/cli/arguments.hpp) into man page source.
 # If HEADING is set, it begins with a .SS that has the usage line.
 function safe(text) {
     gsub(/\\/, "\\e", text)

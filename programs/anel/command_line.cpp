@@ -8,10 +8,10 @@
 #include <system_error>
 
 #include "common/base/print_error.hpp"
-#include "common/cli/console.hpp"
-#include "common/cli/edit_distance.hpp"
 #include "common/files/users/privilege.hpp"
 #include "common/text/lines.hpp"
+#include "programs/shared/cli/console.hpp"
+#include "programs/shared/cli/edit_distance.hpp"
 #include "ring/core/version.hpp"
 
 namespace anel::command {

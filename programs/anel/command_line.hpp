@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "common/cli/command.hpp"
+#include "programs/shared/cli/command.hpp"
 
 namespace anel::command {
 

@@ -5,10 +5,10 @@
 #include <memory>
 #include <print>
 
-#include "common/cli/console.hpp"
 #include "common/text/concat.hpp"
 #include "common/text/lines.hpp"
 #include "programs/anel/commands.hpp"
+#include "programs/shared/cli/console.hpp"
 
 namespace anel::command {
 namespace {

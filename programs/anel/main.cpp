@@ -1,21 +1,9 @@
 // `anel`: the command-line tool for a ring.
 
-#include "client/tools/gateway/command.hpp"
-#include "client/tools/send/command.hpp"
 #include "common/base/print_error.hpp"
-#include "features/backup/commands/commands.hpp"
-#include "features/erasure/commands/command.hpp"
-#include "features/keys/commands/commands.hpp"
-#include "features/monitoring/commands/commands.hpp"
-#include "features/reading/commands/commands.hpp"
-#include "features/reading/commands/export/command.hpp"
-#include "features/repair/commands/commands.hpp"
-#include "features/repair/commands/verify.hpp"
-#include "features/retention/commands/commands.hpp"
-#include "features/settings/variables.hpp"
-#include "features/signing/commands/commands.hpp"
 #include "programs/anel/command_line.hpp"
 #include "programs/anel/commands.hpp"
+#include "programs/shared/settings/variables.hpp"
 
 namespace anel::command {
 namespace {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "common/reading/source.hpp"
-#include "features/monitoring/report.hpp"
+#include "programs/aneld/monitoring/report.hpp"
 #include "programs/aneld/signals.hpp"
 #include "programs/aneld/space_check.hpp"
 #include "ring/core/node_register.hpp"

@@ -15,10 +15,10 @@
 #include <vector>
 
 #include "common/os/worker.hpp"
-#include "features/reading/folder_reader.hpp"
 #include "ring/core/io.hpp"
 #include "ring/driver/ledger_queue.hpp"
 #include "ring/transport/mailbox.hpp"
+#include "store/read/folder_reader.hpp"
 
 namespace anel {
 

@@ -7,9 +7,9 @@
 #include "common/base/try.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/log.hpp"
-#include "features/keys/one_time_key.hpp"
-#include "features/settings/memory.hpp"
+#include "programs/shared/settings/memory.hpp"
 #include "ring/core/version.hpp"
+#include "store/keys/one_time_key.hpp"
 
 namespace anel {
 namespace {

@@ -8,14 +8,14 @@
 #include <set>
 
 #include "common/base/exit_status.hpp"
-#include "features/monitoring/observer.hpp"
-#include "features/monitoring/report.hpp"
-#include "features/monitoring/report_text.hpp"
 #include "programs/aneld/backend.hpp"
 #include "programs/aneld/cursor_checks.hpp"
 #include "programs/aneld/disk_watchdog.hpp"
 #include "programs/aneld/heap.hpp"
 #include "programs/aneld/hop_delay.hpp"
+#include "programs/aneld/monitoring/observer.hpp"
+#include "programs/aneld/monitoring/report.hpp"
+#include "programs/aneld/monitoring/report_text.hpp"
 #include "programs/aneld/progress_watch.hpp"
 #include "programs/aneld/signals.hpp"
 #include "programs/aneld/space_check.hpp"

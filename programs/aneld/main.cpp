@@ -2,9 +2,9 @@
 #include <print>
 
 #include "common/os/log.hpp"
-#include "features/settings/command_line.hpp"
-#include "programs/aneld/backend/folder_backend.hpp"
+#include "programs/aneld/folder_backend.hpp"
 #include "programs/aneld/run_node.hpp"
+#include "programs/shared/settings/command_line.hpp"
 
 int main(int argc, char** argv) {
     using namespace anel;

@@ -1,6 +1,6 @@
 // Takes the place of nats/ in a build without NATS.
-#include "features/replication/engine_address.hpp"
 #include "programs/aneld/run_node.hpp"
+#include "store/replication/engine_address.hpp"
 
 namespace anel {
 

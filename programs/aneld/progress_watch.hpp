@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "features/monitoring/report.hpp"
+#include "programs/aneld/monitoring/report.hpp"
 #include "programs/aneld/slow_acks.hpp"
 #include "ring/core/node.hpp"
 

@@ -4,8 +4,8 @@
 #include <memory>
 
 #include "common/base/exit_status.hpp"
-#include "features/settings/settings.hpp"
 #include "programs/aneld/backend.hpp"
+#include "programs/shared/settings/settings.hpp"
 
 namespace anel {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "features/monitoring/observer.hpp"
+#include "programs/aneld/monitoring/observer.hpp"
 
 namespace anel {
 namespace {

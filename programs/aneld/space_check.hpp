@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <string>
 
-#include "features/settings/settings.hpp"
+#include "programs/shared/settings/settings.hpp"
 
 namespace anel {
 

@@ -1,5 +1,5 @@
 // The core's interface to the shared ledger. FileLedger (ring/ledger) implements it on a shared folder, LogLedger
-// (features/replication) on a replicated log, and the simulator in memory.
+// (store/replication) on a replicated log, and the simulator in memory.
 #pragma once
 
 #include <algorithm>

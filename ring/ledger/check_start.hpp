@@ -36,7 +36,7 @@ Result<void> check_not_from_backup(const Folders& folders, const Segment& newest
 Result<void> check_start(const Folders& folders, const LedgerFile& file, const std::optional<CheckpointMark>& mark,
                          const OutputReader& output);
 
-/// Whether the folder is a replica (see features/replication). A backup of a replica does not count as one.
+/// Whether the folder is a replica (see store/replication). A backup of a replica does not count as one.
 Result<bool> is_replica(const Folders& folders);
 /// Fails with `folder_unusable` if the folder is a replica. A standalone node would write rounds that conflict with
 /// those in the replicated log.

@@ -17,13 +17,13 @@
 namespace anel {
 
 enum class Marker {
-    replica,       ///< this folder follows a replicated log (features/replication)
+    replica,       ///< this folder follows a replicated log (store/replication)
     newcomer,      ///< the replicated log may not exist yet
     founder,       ///< this folder's node may create the replicated log
     moved,         ///< the ledger was migrated to other folders, so this one accepts no more writes
     backup,        ///< this folder is a backup, and has not been turned into a live data folder
     new_rotation,  ///< the rotation policy has not been shared with the other machines yet (shared_rotation.hpp)
-    may_remove,    ///< `anel settings --yes` has allowed retention to remove an oversized file (features/retention)
+    may_remove,    ///< `anel settings --yes` has allowed retention to remove an oversized file (store/retention)
     unfinished,  ///< a new backup, a restore or a migration is incomplete; stored next to `.anel` rather than inside it
 };
 

@@ -148,7 +148,7 @@ healthy() {
 stage_clone() {
     cp -r "$root"/{compose,.env,.dockerignore,LICENSE} "$stage/"
     if [ "$1" = --from-sources ]; then
-        cp -r "$root"/{CMakeLists.txt,CMakePresets.json,.gitattributes,common,ring,features,programs,client} "$stage/"
+        cp -r "$root"/{CMakeLists.txt,CMakePresets.json,.gitattributes,common,ring,store,programs,client} "$stage/"
         git -C "$stage" init -q
         git -C "$stage" -c user.name=test -c user.email=test@example.org commit -q --no-gpg-sign --allow-empty -m sources
     else

@@ -12,11 +12,11 @@ add_library(simulation STATIC
   system/fiber.cpp system/kernel.cpp system/kernel_calls.cpp system/servers.cpp
   stories.cpp workers.cpp world.cpp)
 target_link_libraries(simulation PUBLIC anel_common ring_core ring_ledger simulated_disk trace_text
-                                 PRIVATE ring_driver ring_extras ring_replication Boost::context
+                                 PRIVATE ring_driver store_replication Boost::context
                                          PkgConfig::xxhash PkgConfig::zstd_of_judge)
 
 add_executable(simulate main.cpp)
-target_link_libraries(simulate PRIVATE simulation common_system)
+target_link_libraries(simulate PRIVATE simulation programs_shared)
 anel_compile(cold simulated_disk simulation simulate)
 
 # A world has one real thread, so the thread sanitizer has nothing to see.

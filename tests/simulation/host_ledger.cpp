@@ -1,5 +1,5 @@
 // Connects a simulated node to its ledger. In aneld, a Backend does this.
-#include "features/replication/log/log_ledger.hpp"
+#include "store/replication/log/log_ledger.hpp"
 #include "tests/simulation/host.hpp"
 
 namespace anel::simulation {

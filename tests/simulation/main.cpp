@@ -9,9 +9,9 @@
 #include <thread>
 
 #include "common/base/print_error.hpp"
-#include "common/cli/arguments.hpp"
 #include "common/os/log.hpp"
 #include "common/text/concat.hpp"
+#include "programs/shared/cli/arguments.hpp"
 #include "tests/simulation/simulation.hpp"
 #include "tests/simulation/stories.hpp"
 #include "tests/simulation/workers.hpp"

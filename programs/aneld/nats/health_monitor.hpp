@@ -9,8 +9,8 @@
 #include <zmq.hpp>
 
 #include "common/os/synchronized.hpp"
-#include "features/monitoring/report.hpp"
-#include "features/replication/cluster_health.hpp"
+#include "programs/aneld/monitoring/cluster_health.hpp"
+#include "programs/aneld/monitoring/report.hpp"
 #include "ring/transport/key_pair.hpp"
 #include "ring/transport/mailbox.hpp"
 

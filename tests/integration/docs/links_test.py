@@ -5,7 +5,7 @@ import unittest
 
 from tests.integration.docs.common import REPOSITORY
 
-FOLDERS = ("client", "common", "compose", "docs", "ring", "features", "programs", "tests")
+FOLDERS = ("client", "common", "compose", "docs", "ring", "store", "programs", "tests")
 LINK = re.compile(r"\]\((?!https?:)([^)#\s]*)(?:#([^)]*))?\)(?:,\s+se(?:ction|ção)\s+(\d+(?:\.\d+)?))?")
 
 # Only the suffixes of source files count, which excludes files that are created at run time, such as output.txt.

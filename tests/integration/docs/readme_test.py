@@ -161,9 +161,9 @@ class Readme(unittest.TestCase):
         self.assertEqual(os.listdir(folder), [])
 
     def test_the_source_map_matches_the_source_tree(self):
-        named = set(re.findall(r"`((?:client|common|compose|docs|features|programs|ring|tests)/[\w/.]*)`", text("CONTRIBUTING.md")))
+        named = set(re.findall(r"`((?:client|common|compose|docs|store|programs|ring|tests)/[\w/.]*)`", text("CONTRIBUTING.md")))
         self.assertEqual([path for path in named if not (REPOSITORY / path).exists()], [])
-        for top in "ring", "features":
+        for top in "ring", "store":
             named = set(re.findall(r"[`\[](\w+)[/`]", text(f"{top}/README.md")))
             self.assertEqual([path.name for path in (REPOSITORY / top).iterdir() if path.is_dir() and path.name not in named], [])
 

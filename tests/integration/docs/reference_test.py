@@ -95,7 +95,7 @@ def metrics():
 
 def citations():
     """(file, page, headings) for each page that the code, its settings or its tests name."""
-    for folder in "client", "common", "compose", "docs/manual", "ring", "features", "programs", "tests":
+    for folder in "client", "common", "compose", "docs/manual", "ring", "store", "programs", "tests":
         for file in (REPOSITORY / folder).rglob("*"):
             if file.suffix in (".cpp", ".hpp", ".py", ".sh", ".yml", ".env", ".prose", ".service"):
                 text = re.sub(r'"\n\s*"', "", file.read_text(encoding="utf-8"))  # a string that has several lines

@@ -8,7 +8,7 @@ import unittest
 from tests.support.load import verify
 from tests.support.process import BINARIES, REPOSITORY, Ring, main
 
-FOLDERS = ("client", "common", "docs", "ring", "features", "programs", "tests")
+FOLDERS = ("client", "common", "docs", "ring", "store", "programs", "tests")
 NAMED = {b"\n": rb"\n", b"\r": rb"\r", b"\t": rb"\t", b"\\": rb"\\"}
 # What the classic format does not show raw: control characters, U+2028 and U+2029, the backslash.
 UNSHOWN = re.compile("[\x00-\x1f\x7f-\x9f\u2028\u2029\\\\]|[\udc80-\udcff]")

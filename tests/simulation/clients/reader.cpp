@@ -2,7 +2,7 @@
 
 #include <format>
 
-#include "features/reading/folder_reader.hpp"
+#include "store/read/folder_reader.hpp"
 
 namespace anel::simulation {
 

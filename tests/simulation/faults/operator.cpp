@@ -2,12 +2,12 @@
 
 #include <format>
 
-#include "features/backup/backup.hpp"
-#include "features/repair/verify/verify.hpp"
-#include "features/retention/compress.hpp"
-#include "features/retention/prune.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/output/removals.hpp"
+#include "store/backup/backup.hpp"
+#include "store/retention/compress.hpp"
+#include "store/retention/prune.hpp"
+#include "store/verify/verify.hpp"
 
 namespace anel::simulation {
 

@@ -2,7 +2,7 @@
 
 #include <format>
 
-#include "features/backup/migrate.hpp"
+#include "store/backup/migrate.hpp"
 #include "tests/simulation/faults/operator.hpp"
 
 namespace anel::simulation {

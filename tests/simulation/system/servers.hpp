@@ -2,7 +2,7 @@
 // may be down, ignore one node, or be rolled back to a snapshot.
 #pragma once
 
-#include "features/replication/engine.hpp"
+#include "store/replication/engine.hpp"
 #include "tests/simulation/system/kernel.hpp"
 
 namespace anel::simulation {

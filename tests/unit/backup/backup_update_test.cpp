@@ -5,10 +5,10 @@
 #include <format>
 #include <set>
 
-#include "features/backup/backup.hpp"
-#include "features/repair/backup_commit.hpp"
-#include "features/retention/compress.hpp"
-#include "features/retention/prune.hpp"
+#include "store/backup/backup.hpp"
+#include "store/repair/backup_commit.hpp"
+#include "store/retention/compress.hpp"
+#include "store/retention/prune.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/intercept.hpp"

@@ -1,8 +1,8 @@
 // Where the parts of a request end, and its fingerprint, never change, or a retry after an upgrade would lose events.
 #include <boost/test/unit_test.hpp>
 
-#include "client/tools/gateway/body.hpp"
 #include "common/hash/sha256.hpp"
+#include "programs/anel/gateway/body.hpp"
 
 namespace anel::command {
 namespace {

@@ -6,8 +6,8 @@
 #include <fstream>
 
 #include "client/src/producer_state.hpp"
-#include "client/tools/send/state_file.hpp"
 #include "common/hash/xxh3.hpp"
+#include "programs/anel/send/state_file.hpp"
 #include "tests/unit/client/sync_hooks.hpp"
 
 using namespace anel;

@@ -1,7 +1,7 @@
 // The output of `anel send --sequences`.
 #include <boost/test/unit_test.hpp>
 
-#include "client/tools/send/tally.hpp"
+#include "programs/anel/send/tally.hpp"
 
 using namespace anel;
 using namespace anel::client;

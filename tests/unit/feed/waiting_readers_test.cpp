@@ -1,5 +1,5 @@
 // When the feed responds to a waiting reader, depending on new messages, free capacity and deadlines.
-#include "features/feed/waiting_readers.hpp"
+#include "programs/aneld/feed/waiting_readers.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -14,8 +14,8 @@
 #include <set>
 #include <thread>
 
-#include "client/tools/send/follow/follower.hpp"
 #include "common/text/lines.hpp"
+#include "programs/anel/send/follow/follower.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/temporary_folder.hpp"
 

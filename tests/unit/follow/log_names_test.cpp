@@ -1,5 +1,5 @@
 // What the sender infers from a log file's name.
-#include "client/tools/send/follow/log_names.hpp"
+#include "programs/anel/send/follow/log_names.hpp"
 
 #include <algorithm>
 #include <boost/test/unit_test.hpp>

@@ -1,5 +1,5 @@
 // Lines that exceed the message size limit are sent in marked pieces.
-#include "client/tools/send/pieces.hpp"
+#include "programs/anel/send/pieces.hpp"
 
 #include <map>
 

@@ -5,8 +5,8 @@
 #include <boost/test/unit_test.hpp>
 #include <thread>
 
-#include "features/backup/backup.hpp"
-#include "features/keys/key_files.hpp"
+#include "store/backup/backup.hpp"
+#include "store/keys/key_files.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/ledger/fixtures/recording_disk.hpp"

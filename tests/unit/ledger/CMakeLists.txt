@@ -33,7 +33,7 @@ add_executable(unit_ledger
   ${unit}/repair/repair_test.cpp
   fixtures/ledger_helpers.cpp
   lost_page_cache_test.cpp)
-target_link_libraries(unit_ledger PRIVATE ring_extras fail_points simulated_disk)
+target_link_libraries(unit_ledger PRIVATE store fail_points simulated_disk)
 list(APPEND in_memory $<TARGET_FILE:unit_ledger>)
 set(cases --run_test=!crashes:!power_cuts:!disk_faults:!@backups:!@updates)
 foreach(folder ledger backup erasure keys reading repair retention)

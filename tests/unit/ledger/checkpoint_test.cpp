@@ -5,7 +5,7 @@
 #include <fstream>
 #include <random>
 
-#include "features/repair/verify/verify.hpp"
+#include "store/verify/verify.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"

@@ -6,9 +6,9 @@
 #include <csignal>
 #include <filesystem>
 
-#include "features/keys/key_files.hpp"
 #include "ring/ledger/journal/segment.hpp"
 #include "ring/ledger/register_files.hpp"
+#include "store/keys/key_files.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;

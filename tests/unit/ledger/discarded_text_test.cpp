@@ -3,7 +3,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-#include "features/backup/backup.hpp"
+#include "store/backup/backup.hpp"
 #include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 

@@ -6,8 +6,8 @@
 #include <functional>
 #include <map>
 
-#include "features/repair/repair.hpp"
-#include "features/repair/verify/verify.hpp"
+#include "store/repair/repair.hpp"
+#include "store/verify/verify.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;

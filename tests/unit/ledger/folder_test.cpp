@@ -14,7 +14,7 @@
 #include <iostream>
 #include <thread>
 
-#include "features/backup/backup.hpp"
+#include "store/backup/backup.hpp"
 #include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 

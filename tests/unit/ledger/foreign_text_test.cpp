@@ -2,7 +2,7 @@
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 
-#include "features/repair/verify/verify.hpp"
+#include "store/verify/verify.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 
 using namespace anel;

@@ -4,9 +4,9 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
-#include "features/backup/backup.hpp"
-#include "features/repair/repair.hpp"
-#include "features/repair/verify/verify.hpp"
+#include "store/backup/backup.hpp"
+#include "store/repair/repair.hpp"
+#include "store/verify/verify.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 #include "tests/unit/ledger/fixtures/read_messages.hpp"
 

@@ -10,8 +10,8 @@
 #include <random>
 #include <thread>
 
-#include "features/repair/verify/verify.hpp"
 #include "ring/ledger/journal/segment.hpp"
+#include "store/verify/verify.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"

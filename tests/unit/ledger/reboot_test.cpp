@@ -2,8 +2,8 @@
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 
-#include "features/repair/verify/verify.hpp"
 #include "ring/ledger/journal/segment.hpp"
+#include "store/verify/verify.hpp"
 #include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 

@@ -6,9 +6,9 @@
 #include <boost/test/unit_test.hpp>
 
 #include "common/files/io/system_calls.hpp"
-#include "features/repair/verify/verify.hpp"
-#include "features/retention/free_in_steps.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
+#include "store/retention/free_in_steps.hpp"
+#include "store/verify/verify.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"

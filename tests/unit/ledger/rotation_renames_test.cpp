@@ -13,9 +13,9 @@
 #include <functional>
 #include <mutex>
 
-#include "features/repair/repair.hpp"
-#include "features/repair/verify/verify.hpp"
 #include "ring/ledger/output/output_reader.hpp"
+#include "store/repair/repair.hpp"
+#include "store/verify/verify.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"

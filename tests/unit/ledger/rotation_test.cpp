@@ -3,9 +3,9 @@
 #include <fstream>
 #include <functional>
 
-#include "features/backup/backup.hpp"
-#include "features/repair/verify/verify.hpp"
 #include "ring/ledger/output/output_reader.hpp"
+#include "store/backup/backup.hpp"
+#include "store/verify/verify.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"

@@ -15,8 +15,8 @@
 
 #include "common/files/io/env.hpp"
 #include "common/files/io/system_calls.hpp"
-#include "features/repair/verify/verify.hpp"
 #include "ring/ledger/opened_ledger.hpp"
+#include "store/verify/verify.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"

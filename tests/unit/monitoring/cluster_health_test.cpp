@@ -1,5 +1,5 @@
 // How a node assesses the cluster's health from the responses of the servers and the other nodes.
-#include "features/replication/cluster_health.hpp"
+#include "programs/aneld/monitoring/cluster_health.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -1,7 +1,7 @@
 // The buckets of the histograms that a node's metrics use.
 #include <boost/test/unit_test.hpp>
 
-#include "features/monitoring/histogram.hpp"
+#include "programs/aneld/monitoring/histogram.hpp"
 
 using anel::Histogram;
 

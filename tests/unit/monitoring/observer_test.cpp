@@ -6,7 +6,7 @@
 #include <functional>
 #include <string>
 
-#include "features/monitoring/observer.hpp"
+#include "programs/aneld/monitoring/observer.hpp"
 
 using namespace anel;
 using namespace std::chrono_literals;

@@ -2,7 +2,7 @@
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 
-#include "features/monitoring/output_tail.hpp"
+#include "programs/aneld/page/output_tail.hpp"
 #include "tests/unit/temporary_folder.hpp"
 
 using namespace anel;

@@ -1,5 +1,5 @@
 // The status page's HTTP server, on the loopback interface.
-#include "features/monitoring/page_server.hpp"
+#include "programs/aneld/page/page_server.hpp"
 
 #include <netinet/in.h>
 #include <sys/socket.h>

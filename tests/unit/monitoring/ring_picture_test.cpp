@@ -1,8 +1,8 @@
 // Combining the status of all nodes into the status page's picture of the ring.
 #include <boost/test/unit_test.hpp>
 
-#include "features/monitoring/histogram.hpp"
-#include "features/monitoring/ring_picture.hpp"
+#include "programs/aneld/monitoring/histogram.hpp"
+#include "programs/aneld/page/ring_picture.hpp"
 
 using namespace anel;
 using Json = nlohmann::json;

@@ -1,7 +1,7 @@
 // Deriving the ring's health from the status of its nodes.
 #include <boost/test/unit_test.hpp>
 
-#include "features/monitoring/commands/status/status_view.hpp"
+#include "programs/anel/status/status_view.hpp"
 
 using namespace anel::command;
 using nlohmann::json;

@@ -1,5 +1,5 @@
 // No CSV cell can become a formula, and programs can recover the exact bytes.
-#include "features/reading/commands/csv_cell.hpp"
+#include "store/export/csv_cell.hpp"
 
 #include <boost/test/unit_test.hpp>
 #include <random>
@@ -15,7 +15,7 @@ using namespace std::string_literals;
 
 std::string cells_of(std::string_view bytes) {
     std::string row;
-    anel::command::append_csv_cells(row, bytes);
+    anel::append_csv_cells(row, bytes);
     return row;
 }
 
@@ -63,7 +63,7 @@ BOOST_AUTO_TEST_CASE(an_exact_cell_begins_no_formula_and_gives_its_bytes_back) {
         std::string bytes;
         for (auto left = random() % 7; left > 0; --left) bytes += parts[random() % parts.size()];
         std::string row;
-        anel::command::append_exact_cell(row, bytes);
+        anel::append_exact_cell(row, bytes);
         BOOST_TEST(!std::regex_search(row, formula), row);
         row += ",next";
         std::string_view rest = row;

@@ -4,7 +4,7 @@
 #include <iterator>
 
 #include "common/base/try.hpp"
-#include "features/reading/commands/export/export_folder.hpp"
+#include "store/export/export_folder.hpp"
 #include "tests/unit/client/sync_hooks.hpp"
 #include "tests/unit/temporary_folder.hpp"
 

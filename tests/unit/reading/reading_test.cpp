@@ -6,11 +6,11 @@
 #include <fstream>
 #include <numeric>
 
-#include "features/backup/backup.hpp"
-#include "features/reading/round_watch.hpp"
-#include "features/repair/repair.hpp"
-#include "features/repair/verify/verify.hpp"
 #include "ring/core/output_format.hpp"
+#include "store/backup/backup.hpp"
+#include "store/read/round_watch.hpp"
+#include "store/repair/repair.hpp"
+#include "store/verify/verify.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/intercept.hpp"

@@ -1,5 +1,5 @@
 // The output formats of `anel read` and `anel export`, and the parsing of their time arguments.
-#include "features/reading/commands/rows.hpp"
+#include "store/export/rows.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -6,8 +6,8 @@
 #include <format>
 #include <random>
 
-#include "common/cli/quantity.hpp"
-#include "features/reading/commands/time_text.hpp"
+#include "programs/anel/support/time_text.hpp"
+#include "programs/shared/cli/quantity.hpp"
 
 /// While this is true, mktime() fails when it is asked for summer time. So does that of glibc 2.31 in a zone that has none.
 bool mktime_lacks_summer = false;

@@ -7,10 +7,10 @@
 #include <fstream>
 
 #include "common/files/data_folder/folder_lock.hpp"
-#include "features/backup/backup.hpp"
-#include "features/repair/repair.hpp"
-#include "features/repair/verify/verify.hpp"
 #include "ring/core/sessions.hpp"
+#include "store/backup/backup.hpp"
+#include "store/repair/repair.hpp"
+#include "store/verify/verify.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"

@@ -3,9 +3,9 @@
 #include <numeric>
 
 #include "common/files/io/bytes.hpp"
-#include "features/reading/folder_reader.hpp"
-#include "features/repair/repair.hpp"
-#include "features/retention/prune.hpp"
+#include "store/read/folder_reader.hpp"
+#include "store/repair/repair.hpp"
+#include "store/retention/prune.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/intercept.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"

@@ -6,7 +6,7 @@
 #include <fstream>
 
 #include "common/files/io/env.hpp"
-#include "features/repair/verify/verify.hpp"
+#include "store/verify/verify.hpp"
 #include "tests/support/fail_points/fail_points.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"

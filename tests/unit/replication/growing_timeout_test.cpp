@@ -1,5 +1,5 @@
 // The adaptive timeout for requests to the replicated log's servers.
-#include "features/replication/growing_timeout.hpp"
+#include "store/replication/growing_timeout.hpp"
 
 #include <boost/test/unit_test.hpp>
 

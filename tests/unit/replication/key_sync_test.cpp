@@ -1,5 +1,5 @@
 // Key distribution across multiple machines, with real folders and an in-memory server that can be rolled back.
-#include "features/replication/shared/key_sync.hpp"
+#include "store/replication/shared/key_sync.hpp"
 
 #include <algorithm>
 #include <atomic>

@@ -4,7 +4,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-#include "features/replication/log/log_ledger.hpp"
+#include "store/replication/log/log_ledger.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/ledger/fixtures/ledger_helpers.hpp"
 #include "tests/unit/replication/memory_log.hpp"

@@ -11,8 +11,8 @@
 #include <thread>
 #include <vector>
 
-#include "features/replication/log/log_entry.hpp"
-#include "features/replication/log/replicated_log.hpp"
+#include "store/replication/log/log_entry.hpp"
+#include "store/replication/log/replicated_log.hpp"
 
 namespace anel::testing {
 

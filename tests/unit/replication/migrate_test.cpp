@@ -1,6 +1,6 @@
 // A migration must never fork a ledger. These tests check which folders may start a replicated log or a ring of their
 // own.
-#include "features/backup/migrate.hpp"
+#include "store/backup/migrate.hpp"
 
 #include "tests/unit/replication/machine.hpp"
 

@@ -1,5 +1,5 @@
 // Parsing the responses of NATS servers, and of other programs that may be listening on their ports.
-#include "features/replication/nats/nats_text.hpp"
+#include "store/replication/nats/nats_text.hpp"
 
 #include <boost/test/unit_test.hpp>
 

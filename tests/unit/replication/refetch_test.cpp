@@ -1,5 +1,5 @@
 // A replica replaces its damaged journal records with the rounds in the replicated log.
-#include "features/replication/replica/refetch.hpp"
+#include "store/replication/replica/refetch.hpp"
 
 #include "tests/unit/replication/machine.hpp"
 

@@ -3,7 +3,7 @@
 #include <functional>
 #include <thread>
 
-#include "features/backup/backup.hpp"
+#include "store/backup/backup.hpp"
 #include "tests/unit/replication/machine.hpp"
 #include "tests/unit/wait_until.hpp"
 

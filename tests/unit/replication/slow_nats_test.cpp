@@ -3,8 +3,8 @@
 
 #include <format>
 
-#include "features/replication/nats/nats_probe.hpp"
-#include "features/replication/nats/nats_value.hpp"
+#include "store/replication/nats/nats_probe.hpp"
+#include "store/replication/nats/nats_value.hpp"
 #include "tests/unit/replication/fake_nats.hpp"
 #include "tests/unit/wait_until.hpp"
 

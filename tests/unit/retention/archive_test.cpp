@@ -6,12 +6,12 @@
 #include <fstream>
 #include <set>
 
-#include "features/backup/backup.hpp"
-#include "features/repair/healing/heal.hpp"
-#include "features/repair/verify/verify.hpp"
-#include "features/retention/compress.hpp"
-#include "features/retention/prune.hpp"
-#include "features/search/word_index.hpp"
+#include "store/backup/backup.hpp"
+#include "store/repair/healing/heal.hpp"
+#include "store/retention/compress.hpp"
+#include "store/retention/prune.hpp"
+#include "store/search/word_index.hpp"
+#include "store/verify/verify.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/intercept.hpp"

@@ -10,11 +10,11 @@
 #include <thread>
 
 #include "common/files/io/system_calls.hpp"
-#include "features/backup/backup.hpp"
-#include "features/repair/repair.hpp"
-#include "features/repair/verify/verify.hpp"
-#include "features/retention/disk_space.hpp"
-#include "features/retention/prune.hpp"
+#include "store/backup/backup.hpp"
+#include "store/repair/repair.hpp"
+#include "store/retention/disk_space.hpp"
+#include "store/retention/prune.hpp"
+#include "store/verify/verify.hpp"
 #include "tests/unit/common/seed.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/intercept.hpp"

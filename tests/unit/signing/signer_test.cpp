@@ -1,5 +1,5 @@
 // The signer never signs two conflicting trees, even if it is killed. It keeps only a few of its signed tree heads.
-#include "features/signing/signer.hpp"
+#include "store/signing/signer.hpp"
 
 #include <fcntl.h>
 

@@ -1,7 +1,7 @@
 // Keys, signed tree heads and proofs can be parsed back from their text, and any modification is detected.
 #include <boost/test/unit_test.hpp>
 
-#include "features/signing/proof.hpp"
+#include "store/signing/proof.hpp"
 
 BOOST_AUTO_TEST_SUITE(signed_texts)
 

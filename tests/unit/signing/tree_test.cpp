@@ -1,12 +1,12 @@
 // The Merkle tree's hashes match RFC 6962, and each leaf has exactly one valid inclusion path.
-#include "features/signing/tree.hpp"
+#include "store/signing/tree.hpp"
 
 #include <bit>
 #include <boost/test/unit_test.hpp>
 #include <format>
 #include <span>
 
-#include "features/signing/audit_paths.hpp"
+#include "store/signing/audit_paths.hpp"
 
 BOOST_AUTO_TEST_SUITE(merkle_tree)
 

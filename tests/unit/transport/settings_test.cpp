@@ -1,10 +1,10 @@
 // The node's settings: the precedence of their sources, and the errors for invalid values.
 #include <boost/test/unit_test.hpp>
 
-#include "common/cli/quantity.hpp"
 #include "common/text/lines.hpp"
-#include "features/settings/command_line.hpp"
-#include "features/settings/ledger_settings.hpp"
+#include "programs/shared/cli/quantity.hpp"
+#include "programs/shared/settings/command_line.hpp"
+#include "programs/shared/settings/ledger_settings.hpp"
 #include "tests/unit/error_text.hpp"
 
 using namespace anel;

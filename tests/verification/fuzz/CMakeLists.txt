@@ -1,7 +1,7 @@
 # Fuzzes the parsers of untrusted input. libFuzzer requires clang, so `./dev fuzz` builds this with the `fuzz` preset.
 add_library(fuzzed_parsers OBJECT EXCLUDE_FROM_ALL client_requests.cpp files.cpp http.cpp messages.cpp output_line.cpp
   search.cpp signing.cpp)
-target_link_libraries(fuzzed_parsers PUBLIC extra_streams ring_node ring_extras ring_replication
+target_link_libraries(fuzzed_parsers PUBLIC anel_commands anel_no_nats aneld_node store_replication $<TARGET_NAME_IF_EXISTS:store_nats>
   PkgConfig::xxhash nlohmann_json::nlohmann_json)
 
 if(NOT ANEL_SANITIZE MATCHES fuzzer)

@@ -3,7 +3,7 @@
 #include <format>
 
 #include "common/files/io/bytes.hpp"
-#include "features/feed/waiting_readers.hpp"
+#include "programs/aneld/feed/waiting_readers.hpp"
 #include "ring/core/clients/clients.hpp"
 #include "ring/core/token/round_builder.hpp"
 #include "ring/transport/client_keys.hpp"

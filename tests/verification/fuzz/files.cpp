@@ -11,9 +11,7 @@
 #include "common/files/io/bytes.hpp"
 #include "common/protocol/certificate.hpp"
 #include "common/text/lines.hpp"
-#include "features/keys/key_set.hpp"
-#include "features/reading/commands/rows.hpp"
-#include "features/settings/settings.hpp"
+#include "programs/shared/settings/settings.hpp"
 #include "ring/core/output_format.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
 #include "ring/ledger/journal/segment.hpp"
@@ -21,6 +19,8 @@
 #include "ring/ledger/output/manifest_file.hpp"
 #include "ring/ledger/record.hpp"
 #include "ring/ledger/register_files.hpp"
+#include "store/export/rows.hpp"
+#include "store/keys/key_set.hpp"
 #include "tests/verification/fuzz/target.hpp"
 
 namespace anel::fuzz {
@@ -163,8 +163,8 @@ std::vector<Bytes> ledger_files() {
 /// The input is the text of a round with three messages, as a feed may send it.
 void read_output(BytesView input) {
     const RoundText round{{1}, 0, 0, {1}, 3, as_text(input)};
-    for (const auto format : {command::RowFormat::raw, command::RowFormat::json, command::RowFormat::csv}) {
-        command::RowWriter writer{format, ledger};
+    for (const auto format : {RowFormat::raw, RowFormat::json, RowFormat::csv}) {
+        RowWriter writer{format, ledger};
         std::string whole;
         std::string parts;
         if (!writer.append(whole, round)) continue;

@@ -6,11 +6,11 @@
 #include <atomic>
 #include <nlohmann/json.hpp>
 
-#include "client/tools/gateway/body.hpp"
 #include "common/base/descriptor.hpp"
 #include "common/text/encoding.hpp"
 #include "common/text/escape.hpp"
-#include "features/monitoring/page_server.hpp"
+#include "programs/anel/gateway/body.hpp"
+#include "programs/aneld/page/page_server.hpp"
 #include "tests/verification/fuzz/target.hpp"
 
 namespace anel::fuzz {

@@ -7,9 +7,9 @@
 #include "common/protocol/feed_protocol.hpp"
 #include "common/text/escape.hpp"
 #include "common/text/text_scan.hpp"
-#include "features/replication/engine_address.hpp"
-#include "features/replication/log/round_parts.hpp"
-#include "features/replication/nats/nats_text.hpp"
+#include "store/replication/engine_address.hpp"
+#include "store/replication/log/round_parts.hpp"
+#include "store/replication/nats/nats_text.hpp"
 #include "tests/unit/transport/random_messages.hpp"
 #include "tests/verification/fuzz/target.hpp"
 

@@ -1,7 +1,7 @@
 // Fuzzes the feed's `search` request, from parsing it to running its filter.
 #include "common/protocol/feed_protocol.hpp"
-#include "features/search/message_filter.hpp"
 #include "ring/core/output_format.hpp"
+#include "store/search/message_filter.hpp"
 #include "tests/verification/fuzz/target.hpp"
 
 namespace anel::fuzz {

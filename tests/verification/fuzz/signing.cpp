@@ -1,5 +1,5 @@
 // Fuzzes keys, signed tree heads and proofs, which an auditor receives from untrusted parties.
-#include "features/signing/proof.hpp"
+#include "store/signing/proof.hpp"
 #include "tests/verification/fuzz/target.hpp"
 
 namespace anel::fuzz {

@@ -21,7 +21,7 @@ RING = ["ring/core", *SYSTEM, "ring/ledger"]
 JOURNAL = "ring/ledger/journal"
 FEATURES = "features"
 LAYERS = ["common", "ring", FEATURES, "programs"]  # each may include only itself and those before it
-SUPPORT = "features/command_support"
+SUPPORT = "programs/anel/support"
 BASE = [*RING, "ring/transport", "ring/driver"]
 # What each module may include beside itself and the library's part of `common`. A file is in the module with the longest
 # path that it begins with.
@@ -212,10 +212,10 @@ class Layering(unittest.TestCase):
                  ("ring/ledger", "ring/transport/a.hpp"), (FILES, "ring/ledger/a.hpp"),
                  ("client", "common/files/a.hpp"), ("ring/core", "common/os/a.hpp"),
                  ("client", "client/tools/a.hpp"), ("client/tools", "ring/core/a.hpp"),
-                 ("programs/aneld", "features/monitoring/commands/a.hpp"), ("client", "ring/core/a.hpp"),
-                 ("features/monitoring", "features/command_support/a.hpp"), ("client/include", "common/a.hpp"), ("programs/aneld", "client/a.hpp"),
-                 ("ring/ledger", "features/keys/a.hpp"), ("features/keys", "features/keys/commands/a.hpp"),
-                 ("features/keys/commands", "programs/anel/a.hpp"), ("features/keys", "programs/aneld/daemon.hpp"),
+                 ("programs/aneld", "programs/aneld/monitoring/commands/a.hpp"), ("client", "ring/core/a.hpp"),
+                 ("programs/aneld/monitoring", "programs/anel/support/a.hpp"), ("client/include", "common/a.hpp"), ("programs/aneld", "client/a.hpp"),
+                 ("ring/ledger", "store/keys/a.hpp"), ("store/keys", "programs/anel/key/a.hpp"),
+                 ("programs/anel/key", "programs/anel/a.hpp"), ("store/keys", "programs/aneld/daemon.hpp"),
                  ("programs/anel", "tests/a.hpp"), ("ring/core", "ring/core/../ledger/a.hpp")]
         for number, (room, header) in enumerate([*wrong, ("ring/core", "common/a.hpp")]):
             (root / room).mkdir(parents=True, exist_ok=True)

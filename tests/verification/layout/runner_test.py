@@ -77,7 +77,7 @@ class Runner(unittest.TestCase):
         self.assertLessEqual({"unit.core", "unit.ledger"}, set(self.chosen_by("ring")))
 
     def test_every_source_folder_has_tests_and_every_listed_name_exists(self):
-        sources = {path.parent.relative_to(REPOSITORY) for top in ("ring", "features", "programs", "common", "client")
+        sources = {path.parent.relative_to(REPOSITORY) for top in ("ring", "store", "programs", "common", "client")
                    for path in (REPOSITORY / top).rglob("*.cpp")}
         self.assertEqual([str(folder) for folder in sources if not self.chosen_by(folder)], [])
         for folder, names in run.TESTS_OF_SOURCES.items():

@@ -16,7 +16,7 @@ class Style(unittest.TestCase):
         self.assertEqual(done.returncode, 0, f"{hint}\n{done.stdout}{done.stderr[:5000]}")
 
     def test_the_sources_are_formatted(self):
-        files = [path for folder in ("common", "ring", "features", "programs", "client", "tests") for path in (REPOSITORY / folder).rglob("*.[ch]pp")]
+        files = [path for folder in ("common", "ring", "store", "programs", "client", "tests") for path in (REPOSITORY / folder).rglob("*.[ch]pp")]
         self.assertGreater(len(files), 300)
         self.check(["clang-format-22", "--dry-run", "-Werror", *files], REPOSITORY, "run ./dev format")
 

@@ -8,7 +8,7 @@ import subprocess
 
 from tests.verification.mutants.catalogue import applied
 
-PARTS = ["CMakeLists.txt", "CMakePresets.json", "common", "ring", "features", "programs", "client", "tests", "docs"]  # tests run the docs' scripts
+PARTS = ["CMakeLists.txt", "CMakePresets.json", "common", "ring", "store", "programs", "client", "tests", "docs"]  # tests run the docs' scripts
 PRESET = "dev"  # file by file, so a mutant costs one file
 
 

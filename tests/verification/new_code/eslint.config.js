@@ -2,7 +2,7 @@
 import js from "@eslint/js";
 import globals from "globals";
 
-const page = "features/monitoring/page/**";
+const page = "programs/aneld/page/**";
 
 export default [
   js.configs.recommended,

@@ -1,0 +1,223 @@
+// `anel backup` copies a whole ledger, even while the ring is running.
+// `anel migrate` copies a stopped ring's ledger once for each destination machine.
+
+#include <format>
+#include <memory>
+#include <print>
+
+#include "common/base/print_error.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/users/permissions.hpp"
+#include "common/os/clock.hpp"
+#include "common/text/concat.hpp"
+#include "common/text/lines.hpp"
+#include "common/text/plural.hpp"
+#include "programs/anel/commands.hpp"
+#include "programs/anel/doctor/running.hpp"
+#include "programs/anel/support/moved_folder.hpp"
+#include "programs/anel/support/progress_line.hpp"
+#include "programs/anel/support/report_json.hpp"
+#include "programs/shared/cli/console.hpp"
+#include "ring/ledger/last_backup.hpp"
+#include "ring/ledger/markers.hpp"
+#include "ring/ledger/output/removals.hpp"
+#include "ring/ledger/output_settings.hpp"
+#include "store/backup/backup.hpp"
+
+namespace anel::command {
+namespace {
+
+struct BackupFlags {
+    std::string folder;
+    std::string target;
+    bool update = false;
+    bool verify = false;
+    bool json = false;
+};
+
+/// Returns instructions for restoring the backup. The result is empty if `anel migrate` has closed the source folder,
+/// because a ring cannot be started from such a backup.
+std::string how_to_restore(const BackupReport& report, const BackupFlags& flags) {
+    if (was_moved(flags.folder)) return {};
+    return std::format("To restore: anel restore {} FOLDER{}", flags.target,
+                       report.is_of_replica ? ", with --replica for a node with ANEL_LEDGER" : "");
+}
+
+/// A replica contains only the messages that its node has fetched, so this briefly waits for the node to catch up.
+/// @return why the folder may lack acked messages, or an empty string if it is up to date
+std::string why_not_current(const std::string& folder) {
+    using namespace std::chrono_literals;
+    auto folders = open_folder_to_read(folder);
+    if (!folders || !open_inner_folders(*folders) || !is_bound_to_log(*folders).value_or(false)) return {};
+    Settings settings;
+    settings.data = folder;
+    const auto round_of = [](const NodeAnswer& answer) { return answer.status ? answer.status->round : 0; };
+    std::optional<std::uint64_t> needed;
+    for (const auto until = steady_now() + 5s; steady_now() < until; sleep_for(100ms)) {
+        const auto ring = doctor::ask_running(settings, 2000);
+        if (ring.living.empty()) return "its node is not running";
+        if (!ring.is_from_own_node) continue;
+        const auto& own =
+            *std::next(ring.answers.begin(), std::distance(ring.living.begin(), ring.living.find(*ring.own)));
+        needed = needed.value_or(round_of(std::ranges::max(ring.answers, {}, round_of)));
+        if (is_serving(own) && own.status->folder_round.value_or(round_of(own)) >= *needed) return {};
+    }
+    return needed ? "its node is not up to date with the ring" : "its node does not answer";
+}
+
+void print_report(BackupReport report, const BackupFlags& flags, bool is_current) {
+    report.check.add_accepted_loss(flags.folder);
+    if (flags.json) {
+        return print_json({{"complete", report.is_intact() && report.damage.empty()},
+                           {"current", is_current},
+                           {"replaced", report.replaced},
+                           {"last_round", report.last_round.value},
+                           {"last_sequence", report.last_sequence.value},
+                           {"output_bytes", report.output_bytes},
+                           {"updated_from", report.updated_from ? nlohmann::json(report.updated_from->value) : nullptr},
+                           {"checked_from", report.check.checked_from},
+                           {"findings", json_of(report.check.findings)}});
+    }
+    if (const auto* loss = report.check.find(FindingKind::accepted_loss)) std::print("{}\n", loss->line());
+    const auto advice = how_to_restore(report, flags);
+    if (report.updated_from) {
+        std::print("updated: from sequence {} to {}, now {} of output\n", report.updated_from->value,
+                   report.last_sequence.value, plural(report.output_bytes, "byte"));
+        for (const auto& name : report.replaced) std::print("replaced: {}, which was missing or damaged\n", name);
+        if (flags.verify) std::print("checked: everything\n");
+        else
+            std::print("checked: the journal, and the output from byte {} on; anel verify {} checks everything\n",
+                       report.check.checked_from, flags.target);
+        if (!advice.empty()) std::print("{}\n", advice);
+        return;
+    }
+    std::print("copied: {}, {}, {} of output\n", plural(report.last_round.value, "round"),
+               plural(report.last_sequence.value, "message"), plural(report.output_bytes, "byte"));
+    if (!report.is_intact()) return;
+    const auto* state =
+        report.check.has(FindingKind::file_missing) ? "has all the files that still exist" : "is complete";
+    std::print("verified: the copy {}{}{}\n", state, advice.empty() ? "" : ". ", advice);
+}
+
+/// Records the time of the backup in the data folder, so that the nodes can report its age. The file is written as the
+/// folder's owner. Does nothing if the source is itself a backup.
+Result<void> record_backup(const std::string& folder, std::chrono::sys_seconds begun, const BackupReport& report) {
+    auto folders = ANEL_TRY(open_folder_to_read(folder));
+    ANEL_TRY(open_inner_folders(folders));
+    return ANEL_TRY(has_marker(folders, Marker::backup))
+               ? Result<void>{}
+               : write_backup_time(folders, last_backup_file, begun, report.last_entry);
+}
+
+std::unexpected<Error> old_damage_error(const BackupReport& report, const BackupFlags& flags) {
+    return modified_externally(std::format(
+        "the new messages are backed up, but the backup in {} is damaged: {}. The data folder has no intact copy of "
+        "those messages either. Restore an intact copy of the file, or keep this backup, and back up into a new folder",
+        flags.target, join(report.damage, "; ")));
+}
+
+/// Updates the backup and its hold, and lets the nodes know whether that has worked.
+Result<BackupReport> update_with_hold(const BackupFlags& flags, const Progress& progress, BackupHold& hold) {
+    auto report = update_backup(flags.folder, flags.target, progress, flags.verify, &hold);
+    if (report)
+        hold.finish(report->damage.empty() ? std::nullopt : std::optional{old_damage_error(*report, flags).error()});
+    // An update that finds its target in use, or its replica behind, has only come at the wrong moment.
+    else if (report.error().error_number != EWOULDBLOCK && report.error().code != ErrorCode::try_again)
+        hold.finish(report.error());
+    return report;
+}
+
+void describe_hold(const BackupHold& hold, const BackupFlags& flags) {
+    if (!hold.created()) return;
+    print_error(
+        "anel backup: from now on, nothing is deleted that this backup lacks. If you stop "
+        "updating it, release its hold: anel reader remove {} {}\n",
+        *hold.created(), flags.folder);
+    for (const auto& name : hold.others()) {
+        print_error(
+            "anel backup: an earlier backup at this path still has a hold. Unless you will update that one too, "
+            "run anel reader remove {} {}\n",
+            name, flags.folder);
+    }
+}
+
+/// Says what is missing from the data folder, although the backup may have it.
+void warn_of_gap(const std::string& folder) {
+    const auto source = open_to_read(folder);
+    if (const auto missing = source ? source->output.first_missing().value_or(std::nullopt) : std::nullopt) {
+        print_error("anel backup: in the original, {}{}: {}\n", rotated_name(missing->number), missing_oldest,
+                    missing_oldest_hint(folder));
+    }
+}
+
+/// Returns the exit code for a backup that has no hold. That is a failure if retention may delete what it lacks.
+int report_missing_hold(const std::string& folder, const Error& why) {
+    const auto source = open_to_read(folder);
+    const bool may_delete = source && read_settings(source->folders).value_or(OutputSettings{}).retention.any();
+    print_error(
+        "anel backup: the backup is complete, but retention will not wait for its next update: {}. The command "
+        "must be able to write to {}\n",
+        why.cause, folder);
+    return may_delete && why.code != ErrorCode::disk_full ? exit_incomplete : exit_success;
+}
+
+int run_backup(const BackupFlags& flags) {
+    keep_others_out_like(flags.folder);
+    const auto begun = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+    const auto lag = why_not_current(flags.folder);
+    ProgressLine progress{"backup"};
+    BackupHold hold{flags.folder, flags.target};
+    const auto report = flags.update ? update_with_hold(flags, progress.callback(), hold)
+                                     : backup(flags.folder, flags.target, progress.callback());
+    progress.clear();
+    if (report) print_report(*report, flags, lag.empty());
+    std::fflush(stdout);
+    describe_hold(hold, flags);
+    if (!report) return fail("backup", report.error());
+    warn_if_moved("backup", flags.folder);
+    if (const auto* gap = report->check.find(FindingKind::file_missing)) {
+        print_error("anel backup: in both the backup and the original, {}\n", gap->line());
+    } else {
+        warn_of_gap(flags.folder);
+    }
+    if (!report->is_intact()) return fail("backup", damaged_copy_error(flags.folder).error());
+    if (!report->damage.empty())
+        return fail("backup", old_damage_error(*report, flags).error().message(), exit_incomplete);
+    if (!lag.empty()) {
+        print_error(
+            "anel backup: {} is a replica, and {}. The backup may lack acked messages, and does not count as fresh\n",
+            flags.folder, lag);
+    } else if (const auto recorded = flags.update ? record_backup(flags.folder, begun, *report) : Result<void>{};
+               !recorded) {
+        print_error("anel backup: the backup is complete, but anel status will not show its age: {}\n",
+                    recorded.error().cause);
+    }
+    return hold.error() ? report_missing_hold(flags.folder, *hold.error()) : exit_success;
+}
+
+}  // namespace
+
+Command backup_command() {
+    auto flags = std::make_shared<BackupFlags>();
+    Command command{"backup", "Back up a ledger, even while the ring is running",
+                    [flags] { return run_backup(*flags); }};
+    command.add("folder", &flags->folder, "The data folder", "FOLDER").required = true;
+    command.add("target", &flags->target, "A new or empty folder, or an existing backup with --update", "TARGET")
+        .required = true;
+    command.add("--update", &flags->update, "Incremental backup: copy and verify only what TARGET lacks");
+    command.add("--verify", &flags->verify, "Also verify the existing files in TARGET, and replace damaged files")
+        .needs = {"--update"};
+    command.add("--json", &flags->json, "Print the report as JSON");
+    command.footer =
+        "The backup contains every message acked before the command started, and is verified after copying.\n"
+        "A backup of a replica may be behind if its node is not up to date; the command then prints a warning.\n"
+        "An interrupted update still leaves a restorable backup. Files that retention deletes stay in the backup.\n"
+        "Exit codes: 0 success, 1 the backup is incomplete or the update failed, 2 usage error, no ledger, or TARGET\n"
+        "is not empty (with --update: is in use, or is not a backup of this ledger and history).\n\n"
+        "Examples:\n"
+        "  anel backup --update shared_data /backups/anel    # every few minutes\n"
+        "  anel backup shared_data /backups/monday";
+    return command;
+}
+
+}  // namespace anel::command

@@ -1,0 +1,56 @@
+// The gateway's routing, authentication and metrics.
+#pragma once
+
+#include "programs/anel/gateway/expander.hpp"
+#include "programs/anel/gateway/outbox.hpp"
+#include "programs/anel/gateway/tokens.hpp"
+
+namespace anel::command {
+
+struct GatewayOptions {
+    std::string bind = "localhost";
+    std::uint16_t port = 0;
+    HttpOptions http{};              ///< the sockets, the certificate and the body limit; start() sets the rest
+    std::optional<Tokens> tokens{};  ///< if unset, only `http.check_peer` limits who can post
+    client::Options client{};        ///< passed to Outbox
+};
+
+class Gateway {
+public:
+    /// Listens, and connects to the ring in the background. Fails with `address_in_use` or `bad_configuration`.
+    Result<void> start(GatewayOptions options);
+    /// Serves until signalled(), and then finishes the pending requests.
+    void run();
+
+private:
+    struct SenderCounters {
+        std::uint64_t messages = 0;  ///< messages that became durable
+        Body::Irregular irregular;
+        std::map<int, std::uint64_t> refused;  ///< rejected requests by HTTP status
+    };
+
+    [[nodiscard]] HttpRoute route(const HttpRequest& request);
+    [[nodiscard]] HttpResponse page(const HttpRequest& request);
+    [[nodiscard]] bool accepts_upload() const;
+    std::expected<std::string, HttpResponse> sender_of(const HttpRequest& request);
+    [[nodiscard]] HttpResponse metrics();
+    void count_answer(const std::string& address, const std::string& sender, const HttpResponse& answer);
+    void count_stored(const PostedRequest& request, std::uint64_t messages);
+    void count_failed_handshake(const std::string& address, const std::string& why);
+    /// Logs at most one line every ten seconds for each topic.
+    void warn(const std::string& topic, const std::string& line);
+    void tick();
+
+    std::size_t body_bytes_ = 0;
+    std::size_t uploads_bytes_ = 0;  ///< the memory limit for all bodies being received
+    std::optional<Tokens> tokens_;
+    std::unique_ptr<HttpServer> server_;
+    std::optional<Outbox> outbox_;  ///< declared after the server because it holds the server's connections
+    std::optional<Expander> expander_;
+    std::map<int, std::uint64_t> answers_;  ///< response counts by HTTP status
+    std::map<std::string, SenderCounters> senders_;
+    std::uint64_t failed_handshakes_ = 0;
+    std::map<std::string, std::chrono::steady_clock::time_point> logged_at_;  ///< by topic
+};
+
+}  // namespace anel::command

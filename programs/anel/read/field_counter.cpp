@@ -1,0 +1,61 @@
+#include "programs/anel/read/field_counter.hpp"
+
+#include <algorithm>
+#include <format>
+#include <utility>
+#include <vector>
+
+#include "programs/anel/read/stopping.hpp"
+
+namespace anel::command {
+
+ReadResult<void> FieldCounter::add(const Match& match) {
+    const auto& message = match.message;
+    if (!fields_.read(match.round, message)) return std::unexpected{not_messages(match.round)};
+    bool has_value = false;
+    const auto add_to = [&](ValueCount& count) {
+        has_value = true;
+        if (std::exchange(count.last, message.sequence) == message.sequence) return;
+        ++count.messages;
+        count.bytes += message.text.size();
+    };
+    for (const auto& value : fields_.values(0)) {
+        if (!value.is_scalar()) continue;
+        auto* count = count_of(value.text(buffer_));
+        if (count == nullptr) {
+            return read_failure(
+                ReadFault::unreadable,
+                std::format("--count-by: {} has more than {} distinct values, or {} MiB of them; select "
+                            "fewer messages, or count the rows of --csv in a database",
+                            field_, counted_values_max, counted_bytes_max >> 20));
+        }
+        count->is_string = count->is_string || value.is_string();
+        add_to(*count);
+    }
+    if (!has_value) add_to(without_value_);
+    return {};
+}
+
+ValueCount* FieldCounter::count_of(std::string_view value) {
+    if (const auto found = counts_.find(value); found != counts_.end()) return &found->second;
+    value_bytes_ += value.size();
+    if (counts_.size() == counted_values_max || value_bytes_ > counted_bytes_max) return nullptr;
+    auto* copy = static_cast<char*>(memory_.allocate(value.size() + 1, 1));
+    const std::string_view kept{copy, value.copy(copy, value.size())};
+    return &counts_.emplace(kept, ValueCount{.value = kept}).first->second;
+}
+
+ReadResult<void> FieldCounter::finish(const Cursor& examined, Sequence /*last*/) {
+    std::vector<const ValueCount*> counts;
+    counts.reserve(counts_.size() + 1);
+    for (const auto& [value, count] : counts_) counts.push_back(&count);
+    if (without_value_.messages > 0) counts.push_back(&without_value_);
+    std::ranges::sort(counts, [](const ValueCount* left, const ValueCount* right) {
+        return std::tie(right->messages, right->bytes, left->value) <
+               std::tie(left->messages, left->bytes, right->value);
+    });
+    if (!write_out(count_rows(field_, counts, format_))) return output_cut_off();
+    return position_.advance(examined);
+}
+
+}  // namespace anel::command

@@ -1,0 +1,255 @@
+// `anel read` and `anel watch`: select messages from a folder or from the feeds of nodes, and pass them to a Sink.
+#include <csignal>
+#include <format>
+#include <print>
+
+#include "common/base/print_error.hpp"
+#include "common/os/clock.hpp"
+#include "common/text/plural.hpp"
+#include "programs/anel/read/counter.hpp"
+#include "programs/anel/read/field_counter.hpp"
+#include "programs/anel/read/forwarder.hpp"
+#include "programs/anel/read/printer.hpp"
+#include "programs/anel/read/quota.hpp"
+#include "programs/anel/read/start.hpp"
+#include "programs/anel/support/moved_folder.hpp"
+#include "programs/anel/support/progress_line.hpp"
+#include "programs/shared/cli/print_json.hpp"
+
+namespace anel::command {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Returns the highest sequence that must exist for the selection to be valid.
+Sequence needed_sequence(const Selection& selection) {
+    if (const auto* cursor = std::get_if<Cursor>(&selection.start)) return cursor->sequence;
+    const auto* first = std::get_if<Sequence>(&selection.start);
+    return selection.last.value_or(Sequence{first != nullptr ? first->value - 1 : 0});
+}
+
+/// Gives a replica, which can lag slightly behind the acks, a few seconds to get the message `needed`.
+ReadResult<Bounds> await_bounds_with(MessageSource& source, Sequence needed) {
+    for (const auto until = steady_now() + 3s;; sleep_for(20ms)) {
+        const auto bounds = ANEL_TRY(await_bounds(source));
+        if (!bounds.is_replica || bounds.end >= needed || steady_now() >= until) return bounds;
+    }
+}
+
+int print_position(const ReadOptions& options) {
+    Tailer tailer{*options.source, {.start = Selection::End{}}};
+    if (const auto started = await([&](auto wait) { return tailer.start(wait); }); !started)
+        return report_read_error(options, started.error(), false);
+    const auto& bounds = tailer.bounds();
+    const auto cursor = to_text(tailer.cursor());
+    if (options.format == RowFormat::json || options.format == RowFormat::parsed_json) {
+        print_json_line(
+            {{"oldest_sequence", bounds.oldest.value}, {"last_sequence", bounds.end.value}, {"cursor", cursor}});
+    } else {
+        std::print("{} {} {}\n", bounds.oldest.value, bounds.end.value, cursor);
+    }
+    if (options.folder) warn_if_moved(options.command, *options.folder);
+    return exit_success;
+}
+
+class Reading {
+public:
+    explicit Reading(ReadOptions& options) : options_{options} {
+        if (options.selection.follow) options.source->await_outages(warner());
+    }
+
+    int run() {
+        auto read = read_all();
+        progress_.clear();
+        if (auto closed = position_.close(); !closed && (read || is_stop(read.error()))) read = std::move(closed);
+        if (!read && !is_stop(read.error())) return report_read_error(options_, read.error(), examined_.has_value());
+        if (options_.folder) warn_if_moved(options_.command, *options_.folder);
+        if (!read && has_lost_reader()) std::raise(SIGPIPE);  // the next write would raise it anyway
+        if (!read && !options_.is_open_ended()) return fail(options_.command, stopped_text, exit_incomplete);
+        return options_.only_counts && examined_ && quota_.messages() == 0 ? exit_incomplete : exit_code_;
+    }
+
+private:
+    [[nodiscard]] std::unique_ptr<Sink> make_sink() {
+        if (options_.only_counts) return std::make_unique<Counter>(quota_, position_);
+        if (options_.counts_values)
+            return std::make_unique<FieldCounter>(options_.fields.front(), options_.format, position_);
+        MatchRows format{options_, source_.filter()};
+        if (options_.forwards())
+            return std::make_unique<Forwarder>(options_.forward, std::move(format), position_, warner());
+        return std::make_unique<Printer>(std::move(format), options_.context, position_);
+    }
+
+    void warn(const std::string& text) {
+        progress_.clear();
+        print_error("anel {}: {}\n", options_.command, text);
+    }
+    [[nodiscard]] NamedReader::Warn warner() { return std::bind_front(&Reading::warn, this); }
+    /// Reports an error after which reading goes on.
+    void complain(const std::string& text) {
+        progress_.clear();
+        exit_code_ = fail(options_.command, text, exit_incomplete);
+    }
+
+    ReadResult<void> read_all() {
+        auto& selection = options_.selection;
+        const Sequence needed = needed_sequence(selection);
+        const auto format = ANEL_TRY(await_bounds_with(source_, needed)).format;
+        if (options_.filter.names_clients() && !is_jsonl(format)) {
+            return read_failure(ReadFault::malformed,
+                                "--client: this output uses the classic format, which does not record client ids; "
+                                "filtering by client requires jsonl");
+        }
+        ANEL_TRY(check_recorded(options_.fields, format));
+        ANEL_TRY(position_.resume(selection));
+        const bool is_cut_off = ANEL_TRY(choose_start(options_, source_));
+        Tailer tailer{source_, selection};
+        ANEL_TRY(begin(tailer));
+        const Bounds bounds = tailer.bounds();
+        if (is_cut_off && selection.follow) report_removed(bounds.oldest);
+        auto scanned = count_without_reading(bounds) ? ReadResult<void>{} : scan(tailer);
+        if (!scanned && !(is_stop(scanned.error()) && selection.follow)) return scanned;
+        progress_.clear();
+        const bool awaits_context = selection.follow && quota_.is_used_up();
+        ANEL_TRY(sink_->finish(*examined_, awaits_context ? Sequence{UINT64_MAX} : bounds.end));
+        if (is_cut_off && !selection.follow) report_removed(bounds.oldest);
+        if (!selection.follow && !quota_.is_used_up() && needed > bounds.end) complain(out_of_range_text(bounds));
+        return scanned;
+    }
+
+    ReadResult<void> begin(Tailer& tailer) {
+        ANEL_TRY(await([&](auto wait) { return tailer.start(wait); }));
+        const auto& start = tailer.cursor();
+        const auto& bounds = tailer.bounds();
+        source_.search_up_to(options_.selection.last.value_or(bounds.last), bounds, FilteredSource::Pass::final);
+        ANEL_TRY(position_.begin(start, bounds));
+        examined_ = start;
+        if (bounds.unnumbered_bytes > 0 && start.sequence < bounds.oldest) {
+            warn(std::format("skipped {} of output: text accepted in a restore or repair has no sequence numbers",
+                             plural(bounds.unnumbered_bytes, "byte")));
+        }
+        if (options_.selection.follow && start.hash != 0 && start.sequence > bounds.end)
+            warn(out_of_range_text(bounds));
+        return {};
+    }
+
+    /// Reports that retention has deleted messages. This is an error if --since asked for those messages. Otherwise, it
+    /// is at most a warning.
+    void report_removed(Sequence oldest) {
+        const auto text = std::format("the log starts at sequence {}; older messages were removed", oldest.value);
+        if (options_.selection.search.since != 0) complain("--since: " + text);
+        else if ((!source_.filter().passes_all() || options_.counts_values) && isatty(STDERR_FILENO) == 1) warn(text);
+    }
+
+    /// Lets the source count a whole range of sequences. Returns false if it cannot, in which case a scan also finds
+    /// out why.
+    bool count_without_reading(const Bounds& bounds) {
+        const auto& selection = options_.selection;
+        const bool takes_all = source_.filter().passes_all() && !options_.messages_max && !options_.rounds_max;
+        if (!options_.only_counts || !takes_all || selection.follow || options_.saves_position()) return false;
+        auto search = selection.search;
+        search.counted = {examined_->sequence.next(), std::min(bounds.last, selection.last.value_or(bounds.last))};
+        const auto found = await_bounds(source_, search);
+        if (!found || !found->count || found->ledger != bounds.ledger) return false;
+        quota_.take(*found->count);
+        return true;
+    }
+
+    ReadResult<void> scan(Tailer& tailer) {
+        const auto& selection = options_.selection;
+        const std::uint64_t begin = examined_->sequence.value;
+        const bool shows_progress =
+            !selection.follow && (options_.only_counts || options_.counts_values || isatty(STDOUT_FILENO) == 0);
+        bool is_moved = false;
+        bool was_over = false;
+        while (!tailer.is_done() && !quota_.is_used_up()) {
+            // Once the --until time has passed, no new round can match. Allow one extra second in case the ring's clock
+            // is behind ours.
+            const bool is_over = selection.search.is_late(moment_now().wall_us - WallTime{1'000'000});
+            const Sequence reached = examined_->sequence;
+            auto taken = take_next(tailer);
+            if (options_.forwards()) progress_.clear();  // the command may print
+            // The messages that precede an error are still delivered.
+            ANEL_TRY(sink_->flush(*examined_, taken ? Sink::Flush::what_is_due : Sink::Flush::everything));
+            ANEL_TRY(std::move(taken));
+            if (shows_progress)
+                progress_.show("reading", examined_->sequence.value - begin, tailer.bounds().last.value - begin);
+            if (!tailer.has_caught_up()) continue;
+            // More messages may have arrived while we were blocked writing our output, or just before the folder was
+            // marked as moved. In both cases, read once more before stopping.
+            if (is_over && std::exchange(was_over, true)) break;
+            const bool is_idle = selection.follow && options_.folder && examined_->sequence == reached;
+            if (is_idle && std::exchange(is_moved, was_moved(*options_.folder))) {
+                exit_code_ = exit_incomplete;
+                break;
+            }
+        }
+        return {};
+    }
+
+    /// Reads one batch, and adds its matches to the sink, up to the quota.
+    ReadResult<void> take_next(Tailer& tailer) {
+        if (must_stop()) return stopped();
+        const Sequence reached = tailer.cursor().sequence;
+        auto read = tailer.next(std::min(read_slice, sink_->max_wait()));
+        if (!read && skip_accepted_loss(options_, read.error(), tailer)) {
+            complain(read.error().text);
+            read = std::span<const RoundText>{};
+        }
+        const auto rounds = ANEL_TRY(std::move(read));
+        // If a search skips ahead without a match, the last round has no more matches either.
+        if (rounds.empty() && tailer.cursor().sequence > reached) quota_.close_round();
+        for (const auto& round : rounds) {
+            quota_.enter(round.round);
+            if (!quota_.is_used_up()) ANEL_TRY(take(round, tailer.cursor().ledger));
+            if (examined_->sequence < round.last()) return {};
+        }
+        if (!rounds.empty() || !quota_.is_used_up()) examined_ = tailer.cursor();
+        // Only a feed can split a round across batches.
+        if (tailer.has_caught_up() || options_.folder) quota_.close_round();
+        return {};
+    }
+
+    ReadResult<void> take(const RoundText& round, LedgerId ledger) {
+        if (source_.has_only_matches()) {
+            if (const auto part = round.front(quota_.messages_left()); ANEL_TRY(sink_->add_whole(part))) {
+                quota_.take(part.count);
+                examined_ = {ledger, part.last(), part.hash};
+                return {};
+            }
+        }
+        // A node does not filter a round that it cannot parse, so deliver nothing of it.
+        if (source_.is_exact()) ANEL_TRY(for_each_message(round, [](const ParsedMessage&) {}));
+        MessageParser parser{round};
+        while (const auto* message = parser.next()) {
+            if (!source_.passes(*message)) continue;
+            const Match match{round, *message, ledger};
+            ANEL_TRY(sink_->add(match));
+            examined_ = match.cursor();
+            quota_.take(1);
+            if (quota_.messages_left() == 0) return {};
+        }
+        if (!parser.is_whole()) return std::unexpected{not_messages(round)};
+        examined_ = {ledger, round.last(), round.hash};
+        return {};
+    }
+
+    ReadOptions& options_;
+    ProgressLine progress_{options_.command};
+    FilteredSource source_{*options_.source, options_.filter, std::move(options_.searcher)};
+    SavedPosition position_{options_, warner()};
+    Quota quota_{options_.messages_max, options_.rounds_max};
+    std::unique_ptr<Sink> sink_ = make_sink();
+    std::optional<Cursor> examined_;  ///< the sink has all matches up to here; unset until reading begins
+    int exit_code_ = exit_success;
+};
+
+}  // namespace
+
+int read_messages(ReadOptions options) {
+    catch_signals();
+    if (options.forwards()) catch_hangup();  // the command runs in its own session, so it does not receive SIGHUP
+    return options.position ? print_position(options) : Reading{options}.run();
+}
+
+}  // namespace anel::command

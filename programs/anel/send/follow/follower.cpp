@@ -1,0 +1,348 @@
+#include "programs/anel/send/follow/follower.hpp"
+
+#include <algorithm>
+#include <deque>
+#include <format>
+#include <ranges>
+#include <thread>
+
+#include "common/text/concat.hpp"
+#include "programs/anel/send/follow/endings.hpp"
+#include "programs/anel/send/follow/first_scan.hpp"
+#include "programs/anel/send/follow/origin.hpp"
+#include "programs/anel/send/follow/unread_files.hpp"
+#include "programs/shared/cli/console.hpp"
+
+namespace anel::command {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// The delay before retrying a file whose last turn returned Turn::wait.
+constexpr auto retry_time = 20ms;
+/// Files are polled once a second, or less often if there are many of them.
+constexpr auto poll_time_per_file = 3ms;
+/// Skipping a long run of zeros takes time. If more than this many bytes of the file remain, do not make newer files
+/// wait for it.
+constexpr std::uint64_t huge_bytes = 4ULL * 1024 * 1024 * 1024;
+
+Turn turn_without_sending(PartialLine action) { return action == PartialLine::retry ? Turn::wait : Turn::done; }
+
+/// Reads the files in round-robin passes. In each pass, every file with pending work gets one turn, which sends one
+/// batch or hashes a few megabytes. This prevents any file from stalling the others.
+class LogFollower final : public LineSource {
+public:
+    LogFollower(const SendOptions& options, SendState& state, FollowContext context)
+        : options_{options}, state_{state}, context_{std::move(context)} {}
+
+    Result<void> begin() { return adopt_names(files_, options_, state_, context_); }
+
+    Result<void> catch_up() override {
+        scan();
+        if (files_.listing().errors.empty() && std::ranges::none_of(files_.listing().files, &LogFile::is_named))
+            context_.warn(std::format("{} does not exist yet; waiting for it", join(options_.follow, " or ")));
+        has_caught_up_ = true;
+        return {};
+    }
+
+    void keep_up() override {
+        // If the previous run left unacknowledged batches, do not scan yet. We do not know how much of each file was
+        // stored until the ring reports our message count.
+        if (has_caught_up_ || state_.batches.empty()) poll_changes({});
+    }
+
+    /// Reads every file up to its current end before stopping, because the files may not exist on the next run, for
+    /// example if the application's container is removed.
+    void stop() override { stop_ = Stop::asked; }
+
+    Result<ReadLines> next(std::size_t piece_bytes, std::chrono::milliseconds wait) override {
+        for (bool has_begun = false; !has_begun || !pass_.empty();) {
+            if (pass_.empty()) {
+                if (stop_ == Stop::reading) try_to_end();
+                if (stop_ == Stop::done) break;
+                begin_pass(wait);
+                has_begun = true;
+                continue;
+            }
+            poll_changes({});
+            auto* file = files_.find(pass_.front());
+            pass_.pop_front();
+            if (file == nullptr) continue;
+            if (auto lines = take_turn(*file, piece_bytes); !lines.messages.empty() || lines.has_more) return lines;
+        }
+        return ReadLines{};
+    }
+
+    Result<bool> has_ended() const override {
+        if (stop_ != Stop::done) return false;
+        // Escape the message here, so that a file name containing a newline cannot inject a line that looks like our
+        // own advice.
+        if (auto error = files_.any_error()) return failure(ErrorCode::io_failed, printable(error->message()));
+        if (auto error = unread_.unread_successor()) return failure(error->code, printable(error->message()));
+        return true;
+    }
+
+    [[nodiscard]] std::uint64_t possible_losses() const override { return files_.losses(); }
+
+private:
+    enum class Stop { no, asked, reading, done };
+
+    [[nodiscard]] const FileEntry& entry(std::uint64_t key) const { return state_.files.at(key); }
+    [[nodiscard]] bool is_stopping() const { return stop_ != Stop::no; }
+
+    // --- a pass ------------------------------------------------------------------------------------
+
+    void scan() {
+        files_.scan();
+        unread_.check(2 * quiet_time);
+        check_endings();
+    }
+
+    void check_endings() {
+        endings_.check(false);
+        files_.report_errors();
+        poll_at_ =
+            context_.now() + std::max<FollowTime::duration>(quiet_time, poll_time_per_file * files_.all().size());
+    }
+
+    void poll_changes(std::chrono::milliseconds wait) {
+        if (stop_ == Stop::no) files_.wait(wait);
+        else std::this_thread::sleep_for(std::min(wait, retry_time));
+        if (stop_ == Stop::asked || (stop_ == Stop::no ? files_.is_scan_due() : files_.needs_scan())) {
+            if (stop_ == Stop::asked) stop_ = Stop::reading;
+            scan();
+        } else if (stop_ == Stop::no && context_.now() >= poll_at_) {
+            // Polling is needed because some file systems have no change notifications, and none reports mmap writes.
+            files_.refresh_all();
+            check_endings();
+        }
+    }
+
+    void begin_pass(std::chrono::milliseconds wait) {
+        const auto now = context_.now();
+        auto until = now + wait;
+        for (const auto& [key, file] : files_.all()) until = std::min(until, std::max(now, file.due_at));
+        poll_changes(std::chrono::ceil<std::chrono::milliseconds>(until - now));
+        const auto is_due = [soon = context_.now() + retry_time](const FollowedFile& file) {
+            return file.due_at <= soon;
+        };
+        // A new file may reveal that an older one was rotated. The older file's partial line must then be sent first.
+        const auto is_due_and_new = [&](const FollowedFile& file) { return is_due(file) && files_.is_new(file); };
+        if (std::ranges::any_of(files_.all() | std::views::values, is_due_and_new)) check_endings();
+        for (const auto& [key, file] : files_.all()) {
+            if (is_due(file)) pass_.push_back(key);
+        }
+        std::ranges::sort(pass_, [&](std::uint64_t one, std::uint64_t other) {
+            return files_.is_read_earlier(files_.all().at(one), files_.all().at(other));
+        });
+    }
+
+    void try_to_end() {
+        const auto has_work = [&](const FollowedFile& file) {
+            return file.due_at != never && !files_.has_error(file.key) && !needs_skipping(entry(file.key));
+        };
+        const auto is_busy = [&] {
+            return files_.needs_scan() || !state_.batches.empty() ||
+                   std::ranges::any_of(files_.all() | std::views::values, has_work);
+        };
+        if (is_busy()) return;
+        if (!endings_.check(true)) stop_ = Stop::asked;
+        if (stop_ == Stop::asked || is_busy()) return;
+        unread_.check({});
+        for (const auto& [key, file] : files_.all()) {
+            if (!files_.has_error(key) && endings_.has_partial_line(file))
+                context_.warn(file.name() + ": the last line is incomplete and was not sent");
+        }
+        stop_ = Stop::done;
+    }
+
+    // --- a turn ------------------------------------------------------------------------------------
+
+    ReadLines take_turn(FollowedFile& file, std::size_t piece_bytes) {
+        // To save memory, only one file at a time keeps a read buffer.
+        if (auto* last = files_.find(std::exchange(last_read_, file.key));
+            last != nullptr && last != &file && last->reader)
+            last->reader->release_buffer();
+        ReadLines lines;
+        file.holds_back = true;
+        const auto turn = work_on(file, piece_bytes, lines);
+        if (!turn) {
+            files_.set_error(file, turn.error());
+            return {};
+        }
+        files_.forget_error(file.key);
+        file.due_at = *turn == Turn::done ? never : *turn == Turn::more ? FollowTime{} : context_.now() + retry_time;
+        if (*turn == Turn::done) file.holds_back = false;
+        lines.has_more = *turn == Turn::more;
+        return lines;
+    }
+
+    Result<Turn> work_on(FollowedFile& file, std::size_t piece_bytes, ReadLines& lines) {
+        if (is_stopping() && files_.is_new(file)) files_.refresh(file);  // the file may be a copy in progress
+        if (ANEL_TRY(files_.open(file))) {
+            ANEL_TRY(files_.measure(file));
+            file.holds_back = files_.phase_of(file) != FilePhase::measuring;
+            if (files_.needs_scan()) return Turn::more;
+        }
+        const auto turn = ANEL_TRY(advance_phase(file, piece_bytes));
+        if (files_.phase_of(file) != FilePhase::reading) return turn;
+        return read(file, piece_bytes, lines);
+    }
+
+    /// Performs one step of the phases that precede reading.
+    Result<Turn> advance_phase(FollowedFile& file, std::size_t piece_bytes) {
+        switch (files_.phase_of(file)) {
+            case FilePhase::closed: return Turn::wait;
+            case FilePhase::skipping: return skip(file);
+            case FilePhase::matching: return match(file, piece_bytes);
+            case FilePhase::verifying: return verify(file);
+            case FilePhase::duplicate:
+            case FilePhase::unchanged: return Turn::done;
+            case FilePhase::measuring:
+            case FilePhase::reading: break;
+        }
+        return Turn::more;
+    }
+
+    /// Searches for the file's original, once the file has enough data and the older files have been read.
+    Result<Turn> match(FollowedFile& file, std::size_t piece_bytes) {
+        const auto& known = entry(file.key);
+        if (file.text_bytes == 0) return Turn::done;
+        if (is_held_back(file)) return Turn::wait;
+        ANEL_TRY(origins_.refuse_shredded(file));
+        if (!file.search.reader || known.fingerprint.marks.empty()) ANEL_TRY(files_.check_first_lines(file));
+        if (files_.needs_scan()) return Turn::more;
+        if (known.is_copy && !known.is_archive && file.text_bytes == known.counted.bytes) return Turn::done;
+        // A partial first line is not enough to identify a file.
+        if (known.fingerprint.marks.empty() && !known.is_archive &&
+            file.text_bytes <= std::min(piece_bytes, first_lines_bytes)) {
+            const auto action = endings_.partial_line_action(file, is_stopping());
+            if (action != PartialLine::send) return turn_without_sending(action);
+        }
+        return origins_.search(file, is_stopping());
+    }
+
+    /// Returns whether a new file must wait for older files of its series. It does not wait for a file that was still
+    /// growing more than a second after the new file first had data, because the two are being written concurrently.
+    bool is_held_back(const FollowedFile& file) {
+        return std::ranges::any_of(files_.all() | std::views::values, [&](const FollowedFile& other) {
+            if (!other.holds_back || &other == &file || other.series != file.series || entry(other.key).is_overwritten)
+                return false;
+            if (files_.is_new(other)) return files_.is_read_earlier(other, file);
+            return other.file.role != Role::live && !needs_skipping(entry(other.key)) &&
+                   other.changed_at <= file.text_since + quiet_time;
+        });
+    }
+
+    /// Verifies that a known file still starts with the data that was sent from it.
+    Result<Turn> verify(FollowedFile& file) {
+        if (state_.has_batch_of(file.key)) return Turn::wait;
+        auto& reader = file.search.reader;
+        if (!reader) reader = ANEL_TRY(files_.text_of(file));
+        const auto bytes = entry(file.key).position_bytes();
+        const bool has_all = ANEL_TRY(reader->skip_to(std::min(bytes, reader->position().bytes + turn_bytes)));
+        if (has_all && reader->position().bytes < bytes) return Turn::more;
+        if (has_all && ANEL_TRY(reader->pass_counted(entry(file.key)))) files_.start_reading(file, std::move(*reader));
+        else files_.mark_overwritten(file);
+        return Turn::more;
+    }
+
+    /// Skips a file that was rotated before the first run, by hashing its data and recording it as already sent.
+    /// Nothing is recorded for an empty or corrupt file.
+    Result<Turn> skip(FollowedFile& file) {
+        auto& reader = file.search.reader;
+        if (!reader)
+            reader = files_.text_of(file)
+                         .transform([](LineReader text) { return std::optional{std::move(text)}; })
+                         .value_or(std::nullopt);
+        if (reader) reader->limit_to(std::min(file.text_bytes, entry(file.key).closed.bytes));
+        const auto has_more = reader ? reader->pass_bytes(reader->position().bytes + turn_bytes) : Result<bool>{false};
+        if (has_more == true) return Turn::more;
+        auto& skipped = state_.files.change(file.key);
+        if (reader && has_more && !reader->is_partial_archive()) {
+            skipped.counted = reader->position();
+            skipped.fingerprint = reader->fingerprint();
+        }
+        skipped.is_skipped = skipped.has_position();
+        file.search = {};
+        return skipped.closed == file.file.stamp ? Turn::done : Turn::more;
+    }
+
+    /// Reads the file's next batch into `lines`.
+    Result<Turn> read(FollowedFile& file, std::size_t piece_bytes, ReadLines& lines) {
+        auto& reader = *file.reader;
+        // Truncate a very long path, so that half of the message remains available for the line.
+        const auto prefix = options_.with_filename ? file.name().substr(0, piece_bytes / 2) + ":" : "";
+        const bool is_cut_off = ANEL_TRY(reader.fill_without_zeros(file.text_bytes));
+        if (reader.changed()) {
+            files_.mark_overwritten(file);
+            return Turn::more;
+        }
+        lines = ANEL_TRY(reader.take(piece_bytes, prefix));
+        if (lines.messages.empty() && !is_cut_off && !reader.at_end()) {
+            file.holds_back = file.text_bytes < reader.position().bytes + huge_bytes;
+            return Turn::more;
+        }
+        if (lines.messages.empty()) {
+            if (reader.rest().empty() || (reader.at_end() && reader.is_partial_archive())) return Turn::done;
+            const auto action = is_cut_off ? PartialLine::send : endings_.partial_line_action(file, is_stopping());
+            if (action != PartialLine::send) return turn_without_sending(action);
+            context_.warn(
+                std::format("{}: line {} is cut short because {}. Each part is sent as a separate message", file.name(),
+                            reader.position().lines + 1,
+                            is_cut_off ? "it is followed by NUL bytes" : "the file ends in the middle of it"));
+            lines = ANEL_TRY(reader.take_rest(piece_bytes, prefix));
+        }
+        record_batch(file, lines.batch);
+        // Stop at the file size that we last measured. Otherwise, we would never finish a file that grows faster than
+        // we can send it.
+        const bool is_through =
+            reader.is_archive() ? reader.at_end() && reader.rest().empty() : reader.position().bytes >= file.text_bytes;
+        return is_through ? Turn::done : Turn::more;
+    }
+
+    void record_batch(FollowedFile& file, SavedBatch& batch) {
+        batch.file = file.key;
+        auto& changed = state_.files.change(file.key);
+        if (file.reader->fingerprint().marks.size() > changed.fingerprint.marks.size())
+            changed.fingerprint = file.reader->fingerprint();
+        changed.finished = false;
+        if (batch.end.bytes > changed.seen_bytes) files_.record_size(file.key, batch.end.bytes);
+        if (changed.is_archive || batch.end.bytes <= file.text_bytes) return;
+        file.text_bytes = batch.end.bytes;
+        file.changed_at = context_.now();
+    }
+
+    const SendOptions& options_;
+    SendState& state_;
+    FollowContext context_;
+    LogFiles files_{options_, state_, context_};
+    Origins origins_{files_, options_, state_, context_};
+    Endings endings_{files_, state_, context_};
+    UnreadFiles unread_{files_, state_, context_};
+    std::deque<std::uint64_t> pass_;  ///< keys of the files still waiting for a turn in this pass
+    std::uint64_t last_read_ = 0;     ///< the key of the file that had the last turn
+    FollowTime poll_at_{};
+    bool has_caught_up_ = false;
+    Stop stop_ = Stop::no;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<LineSource>> open_follower(const SendOptions& options, SendState& state, FollowContext context) {
+    for (const auto& name : options.follow) {
+        std::error_code ignored;
+        const auto status = std::filesystem::status(name, ignored);
+        if (std::filesystem::path{name}.has_filename() && (!exists(status) || is_regular_file(status))) continue;
+        return failure(
+            ErrorCode::bad_configuration,
+            std::format(
+                "--follow {}: expected a regular file, or a pattern such as 'logs/*.log'; for a pipe use --resume",
+                name));
+    }
+    auto follower = std::make_unique<LogFollower>(options, state, std::move(context));
+    ANEL_TRY(follower->begin());
+    return follower;
+}
+
+}  // namespace anel::command

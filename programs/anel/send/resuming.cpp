@@ -1,0 +1,345 @@
+// `anel send --resume` and `--follow`: records each batch of the source in the state file, and then pushes it.
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <format>
+#include <optional>
+#include <print>
+#include <utility>
+
+#include "anel/producer.hpp"
+#include "client/src/checks.hpp"
+#include "client/src/producer_state.hpp"
+#include "common/os/clock.hpp"
+#include "common/protocol/limits.hpp"
+#include "common/text/lines.hpp"
+#include "common/text/plural.hpp"
+#include "programs/anel/send/ack_timeout.hpp"
+#include "programs/anel/send/follow/follower.hpp"
+#include "programs/anel/send/resume_errors.hpp"
+#include "programs/anel/send/summary.hpp"
+#include "programs/shared/cli/console.hpp"
+
+namespace anel::command {
+namespace {
+
+using client::Code;
+
+/// Limits the number of unacknowledged batches, because every line of the state file lists all of them.
+constexpr std::size_t open_batches_max = 16;
+constexpr std::chrono::milliseconds ring_wait{100};
+/// How long to wait for input before checking for signals and recording acks.
+constexpr std::chrono::milliseconds wait_while_idle{250};
+constexpr std::chrono::milliseconds wait_before_acks{50};
+constexpr double warn_after_s = 5;
+/// How long `--resume` waits for acks after a signal. `--follow` reserves up to this much of its grace period for acks.
+constexpr double time_for_acks_s = 2;
+
+/// Returns the state for a first run.
+SendState fresh_state(const SendOptions& options) {
+    const auto source =
+        std::format("{}{}", options.resume ? "--resume" : "--follow", options.split_at_nul ? " -z" : "");
+    return {.client_id = escaped_for_state(options.id), .source = source};
+}
+
+Result<std::filesystem::path> state_path(const SendOptions& options) {
+    return options.state.empty() ? default_state_path(options.id) : std::filesystem::path{options.state};
+}
+
+/// Returns the state to start from, or `bad_configuration` if the saved state belongs to a different kind of source.
+Result<SendState> initial_state(const SendOptions& options, const std::string& file, std::optional<SendState> saved) {
+    const auto fresh = fresh_state(options);
+    auto state = std::move(saved).value_or(fresh);
+    if (state.source == fresh.source) return state;
+    if (!state.is_unused()) {
+        return refuse_to_guess(
+            std::format("client id '{}' was last used with {}, not with {}, according to the state file {}",
+                        state.client_id, state.source, fresh.source, file),
+            "give each source its own --id",
+            "--restart-at 1 sends all of this source; --restart-at N resumes at line N");
+    }
+    state.source = fresh.source;
+    state.names.clear();
+    state.files = {};
+    return state;
+}
+
+/// `--restart-at` only updates the state and exits. Because it sends nothing, users cannot accidentally leave the
+/// option in a script, where it would reset the position on every run.
+Result<void> restart_at(const SendOptions& options, StateFile& file, const std::optional<SendState>& saved) {
+    const auto producer = client::parse_producer_state(saved ? saved->producer : "");
+    if (!producer && producer.error().code == client::Code::state_newer) {
+        return failure(ErrorCode::bad_configuration, std::format("{}: {}", file.name(), producer.error().text));
+    }
+    auto state = fresh_state(options);
+    if (options.restart_at != "acked") {
+        const auto line = parse_number(options.restart_at);
+        if (!line || *line == 0)
+            return failure(ErrorCode::bad_configuration,
+                           "--restart-at must be 'acked' or a line number, starting at 1");
+        state.skip_lines = *line - 1;
+        // Record now which file the line number refers to, because the log may be rotated before the next run.
+        if (!options.resume) ANEL_TRY(open_follower(options, state, {.state_file = file.name()}));
+    } else if (saved && saved->source == state.source && (saved->runs > 0 || saved->restarts)) {
+        state = *saved;
+    } else {
+        return failure(
+            ErrorCode::bad_configuration,
+            std::format("--restart-at acked: the state file {} records no acks for this source", file.name()));
+    }
+    state.producer = client::Producer::state_at(state.durable);
+    state.restarts = true;
+    ANEL_TRY(file.save(state));
+    if (!options.quiet)
+        print_send_notice("saved the new position; nothing was sent. Now run the command without --restart-at");
+    return {};
+}
+
+class ResumingSender {
+public:
+    ResumingSender(const SendOptions& options, StateFile& file, SendState& state, LineSource& source)
+        : options_{options}, file_{file}, state_{state}, source_{source} {}
+
+    /// Returns the exit status.
+    int run() {
+        if (const auto started = start(); !started) {
+            const auto code = started.error().code;
+            if (code == ErrorCode::bad_configuration) return fail("send", started.error());
+            return fail("send", started.error(),
+                        code == ErrorCode::modified_externally ? exit_send_unknown : exit_send_refused);
+        }
+        const auto pushed = push_all();
+        const auto finished = finish();
+        print_summary();
+        int code = source_.possible_losses() > 0 ? exit_send_unknown : exit_success;
+        if (!pushed) code = fail("send", pushed.error(), std::max(code, exit_send_refused));
+        if (!finished) code = fail("send", finished.error(), exit_send_unknown);
+        return code;
+    }
+
+private:
+    using Clock = std::chrono::steady_clock;
+
+    Result<void> start() {
+        const auto save = [this](const std::string& producer_state) {
+            state_.producer = producer_state;
+            return file_.save(state_).transform_error(&Error::message);
+        };
+        auto wanted = ANEL_TRY(client_options(options_));
+        auto opened = client::Producer::open(std::move(wanted), {state_.producer, save, state_.saved_count()});
+        if (!opened) return explain(opened.error(), state_, file_, options_);
+        producer_ = std::move(*opened);
+        first_ = ANEL_TRY(resume());
+        state_.settle(first_);
+        state_.drop_batches();
+        ANEL_TRY(source_.catch_up());
+        state_.restarts = false;
+        ++state_.runs;
+        piece_bytes_ = producer_->max_message_bytes();
+        record_acks();
+        return file_.save(state_);
+    }
+
+    Result<std::uint64_t> resume() {
+        while (true) {
+            ANEL_TRY(keep_up());
+            const auto count = producer_->resume(wait_before_acks);
+            if (count) return *count;
+            if (count.error().code != Code::timeout) return explain(count.error(), state_, file_, options_);
+            if (must_stop_reading() || gives_up())
+                return failure(ErrorCode::unreachable, "nothing was sent" + why_stuck());
+        }
+    }
+
+    Result<void> push_all() {
+        for (bool saved_batches = false; record_acks();) {
+            if (must_stop_reading()) {
+                return failure(ErrorCode::io_failed,
+                               "stopped before the end of the input; run the same command again to send the rest");
+            }
+            const bool has_capacity = state_.batches.size() < open_batches_max
+                                          ? producer_->wait_for_capacity(ring_wait)
+                                          : producer_->flush(ring_wait).has_value();
+            if (record_acks() && !state_.batches.empty() && gives_up())
+                return failure(ErrorCode::unreachable, "stopped before the end of the input");
+            if (!has_capacity) {
+                ANEL_TRY(keep_up());
+                continue;
+            }
+            const auto lines = ANEL_TRY(source_.next(piece_bytes_, saved_batches ? wait_before_acks : wait_while_idle));
+            if (!record_acks()) break;
+            const auto first = state_.saved_count() + 1;
+            if (!lines.messages.empty()) state_.batches.push_back(lines.batch);
+            ANEL_TRY(file_.save(state_));
+            saved_batches = !state_.batches.empty();
+            const auto taken =
+                producer_->post(first, lines.messages, options_.timestamp.value_or(moment_now().wall_us));
+            if (!taken || taken->count() < lines.messages.size()) {
+                if (producer_->ended()) break;
+                return failure(ErrorCode::too_large,
+                               "the current node has a lower message size limit than the first node");
+            }
+            if (ANEL_TRY(source_.has_ended())) return {};
+        }
+        return {};
+    }
+
+    bool must_stop_reading() {
+        if (!signalled()) return false;
+        if (!signalled_at_) {
+            signalled_at_ = Clock::now();
+            source_.stop();
+        }
+        return options_.resume || seconds_since(*signalled_at_) >=
+                                      std::max(options_.grace_period_s - time_for_acks_s, options_.grace_period_s / 2);
+    }
+
+    /// Waits for the remaining acks, and returns an error if any are missing.
+    Result<void> finish() {
+        auto signal_seen = signalled_at_;
+        const auto time_after_signal_s = options_.resume ? time_for_acks_s : options_.grace_period_s;
+        while (!producer_->flush(ring_wait) && record_acks()) {
+            if (signalled() && !signal_seen) signal_seen = Clock::now();
+            if (signal_seen ? seconds_since(*signal_seen) >= time_after_signal_s : timeout_.has_expired(last_progress_))
+                break;
+        }
+        const auto ended = producer_->ended();
+        const auto why = why_stuck();
+        (void)producer_->close({});
+        record_acks();
+        ANEL_TRY(file_.save(state_));
+        if (ended) return explain(*ended, state_, file_, options_);
+        if (state_.batches.empty()) return {};
+        return failure(ErrorCode::unreachable,
+                       std::format("no ack for {}{}", plural(state_.saved_count() - state_.durable, "message"), why),
+                       Hint::on_own_line("run the same command again to send the remaining lines without duplicates"));
+    }
+
+    Result<void> keep_up() {
+        source_.keep_up();
+        return options_.resume ? Result<void>{} : file_.save(state_);
+    }
+
+    /// Copies the producer's progress into the state. Returns false if the producer has stopped.
+    bool record_acks() {
+        auto progress = producer_->progress();
+        if (progress.count > state_.durable || state_.batches.empty()) {
+            last_progress_ = Clock::now();
+            if (std::exchange(has_warned_, false)) print_send_notice("the ring is responding again");
+        }
+        state_.settle(progress.count);
+        state_.producer = std::move(progress.state);
+        last_sequence_ = progress.last_sequence;
+        return !producer_->ended();
+    }
+
+    /// Called while waiting for the ring. `--follow` never gives up, but prints one warning per outage.
+    bool gives_up() {
+        if (options_.resume) return timeout_.has_expired(last_progress_);
+        const auto waited = seconds_since(last_progress_);
+        if (waited >= std::min(warn_after_s, options_.timeout_s) && !std::exchange(has_warned_, true))
+            print_send_notice("waiting for the ring" + why_stuck());
+        return false;
+    }
+
+    [[nodiscard]] std::string why_stuck() const {
+        const auto error = producer_->last_error();
+        if (!error) return "";
+        if (error->code != Code::other_ledger) return ": " + to_text(*error);
+        return ": " + to_text(*error) +
+               ". To send this input to that ring instead, run this command once with --restart-at acked, or with "
+               "--restart-at 1 to resend all lines";
+    }
+
+    static double seconds_since(Clock::time_point then) {
+        return std::chrono::duration<double>(Clock::now() - then).count();
+    }
+
+    void print_summary() const {
+        const auto durable = state_.durable - first_;
+        std::uint64_t lines = 0;
+        std::uint64_t newest_ns = 0;
+        for (const auto& [key, file] : state_.files.all()) {
+            if (file.is_copy || file.is_skipped || state_.durable_lines(key) == 0 || file.started_ns < newest_ns)
+                continue;
+            lines = state_.durable_lines(key);
+            newest_ns = file.started_ns;
+        }
+        if (state_.batches.empty() && source_.has_given_unterminated_line()) ++lines;
+        if (options_.json) {
+            Tally::Result result;
+            result.durable = durable;
+            if (durable != 0) result.last.sequence = last_sequence_;
+            print_send_json(options_.id, result, seconds_since(begun_), lines, source_.possible_losses());
+        } else if (!options_.quiet) {
+            print_stored(durable, std::format("up to line {}", lines), seconds_since(begun_));
+        }
+    }
+
+    const SendOptions& options_;
+    StateFile& file_;
+    SendState& state_;
+    LineSource& source_;
+    AckTimeout timeout_{options_, options_.resume && options_.file.empty() ? STDIN_FILENO : -1};
+    std::optional<client::Producer> producer_;
+    std::size_t piece_bytes_ = 0;
+    Sequence last_sequence_;
+    std::uint64_t first_ = 0;  ///< the message count at the start of this run
+    Clock::time_point begun_ = Clock::now();
+    Clock::time_point last_progress_ = begun_;
+    std::optional<Clock::time_point> signalled_at_;  ///< when a signal was noticed
+    bool has_warned_ = false;
+};
+
+Result<int> send_rest(const SendOptions& options) {
+    ANEL_TRY(client_options(options).and_then(client::check));
+    auto file = ANEL_TRY(state_path(options).and_then(StateFile::open));
+    auto saved = ANEL_TRY(read_state(file.name()));
+    if (const auto id = escaped_for_state(options.id); saved && saved->client_id != id) {
+        return failure(ErrorCode::bad_configuration, std::format("state file {} belongs to client id '{}', not '{}'",
+                                                                 file.name(), saved->client_id, id));
+    }
+    if (!options.restart_at.empty()) return restart_at(options, file, saved).transform([] { return exit_success; });
+    auto state = ANEL_TRY(initial_state(options, file.name(), std::move(saved)));
+    catch_signals();
+    const auto source = ANEL_TRY(options.resume ? open_one_source(options, state)
+                                                : open_follower(options, state, {.state_file = file.name()}));
+    return ResumingSender{options, file, state, *source}.run();
+}
+
+/// Implements `--dry-run` by simulating a run in which every batch is acknowledged immediately.
+Result<int> print_dry_run(const SendOptions& options) {
+    const auto path = options.id.empty() && options.state.empty() ? "" : ANEL_TRY(state_path(options)).string();
+    auto saved = ANEL_TRY(read_state(path));
+    auto state = ANEL_TRY(initial_state(options, path, std::move(saved)));
+    state.drop_batches();
+    const auto source = ANEL_TRY(open_follower(options, state, {.state_file = path}));
+    ANEL_TRY(source->catch_up());
+    source->stop();
+    std::set<std::uint64_t> printed;
+    for (bool has_ended = false; !has_ended; has_ended = ANEL_TRY(source->has_ended())) {
+        const auto lines = ANEL_TRY(source->next(limits::ClientLimits{}.message_bytes, wait_before_acks));
+        if (lines.messages.empty()) continue;
+        const auto& file = state.files.at(lines.batch.file);
+        if (printed.insert(lines.batch.file).second)
+            std::print("{}: from line {}, byte {}\n", file.name, file.counted.lines + 1, lines.batch.begin);
+        state.batches.push_back(lines.batch);
+        state.settle(state.saved_count());
+    }
+    for (const auto& [key, file] : state.files.all()) {
+        if (printed.contains(key) || file.finished || file.is_copy) continue;
+        std::print("{}: from line {}, once it is written\n", file.name, file.counted.lines + 1);
+    }
+    return source->possible_losses() > 0 ? exit_send_unknown : exit_success;
+}
+
+}  // namespace
+
+int send_resuming(const SendOptions& options) {
+    const auto status = options.dry_run ? print_dry_run(options) : send_rest(options);
+    return status ? *status : fail("send", status.error());
+}
+
+}  // namespace anel::command

@@ -1,0 +1,37 @@
+// Messages are signed shortly after they are acked, so a command that proves one may have to wait.
+#pragma once
+
+#include <format>
+#include <string>
+
+#include "common/base/try.hpp"
+#include "programs/shared/cli/console.hpp"
+#include "store/signing/head_list.hpp"
+
+namespace anel::command {
+
+/// How long a command waits for a message to be signed.
+inline constexpr double head_timeout_s = 5;
+
+struct CoveredHeads {
+    signing::HeadList list;
+    signing::Head covering;
+};
+
+/// Fails with `malformed` if no head covers the message in time, or like HeadList.
+inline Result<CoveredHeads> await_head(const std::string& heads, Sequence wanted, double timeout_s) {
+    constexpr double polls_per_second = 10;
+    for (int polls = 0;; ++polls) {
+        auto list = ANEL_TRY(signing::HeadList::open(heads));
+        if (auto head = ANEL_TRY(list.covering(wanted))) return CoveredHeads{std::move(list), std::move(*head)};
+        if (!(polls / polls_per_second < timeout_s) || signalled()) break;
+        sleep_for(std::chrono::duration<double>{1.0 / polls_per_second});
+    }
+    return failure(
+        ErrorCode::malformed,
+        std::format(
+            "no signed head in {} covers sequence {}: there is no such message, or anel sign has not reached it yet",
+            heads, wanted.value));
+}
+
+}  // namespace anel::command

@@ -1,0 +1,122 @@
+#include "programs/anel/support/this_machine.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <format>
+#include <sstream>
+
+#include "common/base/try.hpp"
+#include "common/files/data_folder/folders.hpp"
+#include "common/files/users/privilege.hpp"
+#include "common/os/address.hpp"
+#include "common/protocol/endpoint.hpp"
+#include "common/protocol/limits.hpp"
+#include "common/text/lines.hpp"
+#include "programs/shared/cli/console.hpp"
+#include "ring/ledger/key_announcement.hpp"
+#include "ring/ledger/output/discarded_text.hpp"
+#include "ring/ledger/output/output_file.hpp"
+
+namespace anel::command {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr auto package_settings = "/etc/anel/aneld.env";
+
+bool path_exists(const fs::path& path) { return callers_file_status(path).has_value(); }
+
+/// Adds the NAME=VALUE lines from a systemd environment file.
+Variables with_file(Variables variables, const fs::path& path) {
+    std::istringstream file{read_callers_file(path).value_or("")};
+    for (std::string line; std::getline(file, line);) {
+        auto value = trimmed(line);
+        if (value.starts_with('#') || value.starts_with(';') || value.find('=') == value.npos) continue;
+        const std::string name{trimmed(take_until('=', value))};
+        value = trimmed(value);
+        const bool is_quoted = value.size() > 1 && value.front() == value.back() && value.find_first_of("\"'") == 0;
+        if (is_quoted) value = value.substr(1, value.size() - 2);
+        if (value.empty()) variables.erase(name);
+        else variables[name] = value;
+    }
+    return variables;
+}
+
+/// Returns the variables shared by all nodes of the Debian package. Keep this in sync with aneld@.service.
+Variables package_variables() { return with_file({{"ANEL_DATA", "/var/lib/anel"}}, package_settings); }
+
+}  // namespace
+
+std::string default_data_folder() {
+    if (auto folder = variable("ANEL_DATA"); !folder.empty()) return folder;
+    if (path_exists("shared_data/")) return "shared_data";
+    if (path_exists(".anel") || path_exists("output.txt") || !path_exists(package_settings)) return ".";
+    return package_variables()["ANEL_DATA"];
+}
+
+bool has_default_ring() {
+    const fs::path folder = default_data_folder();
+    if (!variable("ANEL_DATA").empty() || folder.is_absolute()) return true;
+    const auto anel = callers_file_status(folder / ledger_folder);
+    return anel || (anel.error().error_number == EACCES && folder != ".");  // a shared_data that we may not enter
+}
+
+Result<std::string> default_folder_to_change() {
+    auto folder = default_data_folder();
+    if (!variable("ANEL_DATA").empty() || fs::path{folder}.is_absolute()) return folder;  // explicitly configured
+    return check_is_of_ring(std::move(folder));
+}
+
+Result<std::string> check_is_of_ring(std::string folder) {
+    const auto opened = ANEL_TRY(open_folder_to_read(folder));
+    auto names = ANEL_TRY(opened.data.names());
+    std::erase_if(names, std::not_fn(is_name_of_ring));
+    const bool had_ring = std::ranges::any_of(names, [](const auto& name) { return name.starts_with(ledger_folder); });
+    if (had_ring || (names.empty() && folder != ".")) return folder;
+    return failure(ErrorCode::bad_configuration,
+                   std::format("{} has no ledger, so nothing was changed", folder == "." ? "this folder" : folder),
+                   "specify the ring's data folder after the command");
+}
+
+std::string package_file_of(std::string_view id) { return std::format("/etc/anel/aneld-{}.env", id); }
+
+std::vector<Variables> package_nodes() {
+    std::vector<Variables> nodes;
+    if (!path_exists(package_settings)) return nodes;
+    const auto shared = package_variables();
+    for (std::size_t number = 0; number < limits::nodes_max; ++number) {
+        const auto id = std::to_string(number);
+        if (path_exists(package_file_of(id))) nodes.emplace_back(with_file(shared, package_file_of(id)))["ID"] = id;
+    }
+    return nodes;
+}
+
+std::vector<Variables> package_nodes_of(const fs::path& folder) {
+    auto nodes = package_nodes();
+    const auto wanted = callers_file_status(folder);
+    std::erase_if(nodes, [&](Variables& node) {
+        const auto own = callers_file_status(node["ANEL_DATA"]);
+        return node["ANEL_DATA"] != folder && !(own && wanted && own->is_same_as(*wanted));
+    });
+    return nodes;
+}
+
+std::string as_seen_from_here(const std::string& address) {
+    const auto endpoint = parse_endpoint(address);
+    if (!endpoint || is_numeric_host(endpoint->host) || resolve_host(endpoint->host)) return address;
+    return std::format("127.0.0.1:{}", endpoint->port);
+}
+
+bool is_name_of_ring(std::string_view name) {
+    return name == output_name || rotated_number(name) || name == ledger_folder || name == unfinished_ledger ||
+           name == discarded_folder || name == mirror_state_name || name.starts_with(old_ledger_prefix) ||
+           name.starts_with(one_time_key_prefix);
+}
+
+void add_folder_argument(Command& command, std::string& folder) {
+    command.add("folder", &folder, std::format("The data folder ({})", default_folder_help), "FOLDER");
+}
+
+}  // namespace anel::command

@@ -1,0 +1,187 @@
+#include "programs/aneld/monitoring/report_text.hpp"
+
+#include <algorithm>
+#include <format>
+#include <nlohmann/json.hpp>
+
+#include "common/os/clock.hpp"
+#include "programs/shared/settings/settings_json.hpp"
+#include "ring/core/version.hpp"
+
+namespace anel {
+namespace {
+
+std::int64_t ms(Duration interval) { return interval.count() / 1000; }
+
+nlohmann::ordered_json timing_json(const Timing& timing) {
+    return {{"token_timeout", ms(timing.token_timeout)},
+            {"silence", ms(timing.silence)},
+            {"hop_query", ms(timing.hop_query)},
+            {"wake_resend", ms(timing.wake_resend)},
+            {"link_hello_resend", ms(timing.link_hello_resend)},
+            {"call_stagger", ms(timing.call_stagger)},
+            {"late_answers", ms(timing.late_answers)},
+            {"call_again", ms(timing.call_again)},
+            {"answer_backoff", ms(timing.answer_backoff)},
+            {"ring_beat", ms(timing.ring_beat)},
+            {"ring_silent", ms(timing.ring_silent)},
+            {"no_ring_after", ms(timing.no_ring_after)},
+            {"durable_recheck", ms(timing.durable_recheck)},
+            {"asleep", ms(timing.asleep)},
+            {"heartbeat", ms(timing.heartbeat)},
+            {"heartbeat_timeout", ms(timing.heartbeat_timeout)},
+            {"leave_timeout", ms(timing.leave_timeout)}};
+}
+
+nlohmann::ordered_json readers_json(const std::vector<ReaderName>& readers, Sequence end) {
+    auto list = nlohmann::ordered_json::array();
+    for (const auto& reader : readers) {
+        list.push_back({{"name", reader.name},
+                        {"sequence", reader.committed_to.value},
+                        {"behind", reader.behind(end)},
+                        {"backup", reader.is_hold() ? nlohmann::ordered_json(reader.backup) : nullptr}});
+    }
+    return list;
+}
+
+/// Adds the fields that are specific to multi-machine rings.
+void add_machines(nlohmann::ordered_json& json, const Report& report, const ClusterHealth& health) {
+    if (report.replica) json["folder_round"] = report.replica->stored.value;
+    json["copies"] = health.copies();
+    json["copies_wanted"] = health.copies_wanted();
+    json["unreached"] = nlohmann::ordered_json::array();
+    for (const auto node : health.unreached()) json["unreached"].push_back(node.value);
+}
+
+}  // namespace
+
+std::optional<std::string_view> refuses_because(Readiness readiness) {
+    switch (readiness) {
+        case Readiness::ready:
+        case Readiness::slow_ledger: return std::nullopt;
+        case Readiness::no_ring: return "it cannot reach the ring";
+        case Readiness::no_space: return "the data folder has no free space; see the node's log for details";
+        case Readiness::no_sync: return "syncs are not completing; check the disk";
+        case Readiness::no_ledger: return "the replicated ledger is not accepting writes";
+        case Readiness::no_keys: return "no client can be served; see the node's log for details";
+        case Readiness::no_output: return "another program has changed or deleted output.txt";
+        case Readiness::leaving: return "it is shutting down";
+    }
+    return std::nullopt;
+}
+
+std::string_view state_of(const NodeStatus& status) {
+    if (status.phase == Phase::stopped && !status.leaving) return "paused";
+    return status.leaving ? "leaving" : name_of(status.phase);
+}
+
+std::vector<std::string> warnings_of(const Report& report, const ProcessInfo& process) {
+    auto lines = process.warnings();
+    const auto health = process.health.now();
+    // Without a leader, the NATS client's warnings are more specific than our own conclusions.
+    for (auto& line : health.reaches_quorum() || lines.empty() ? health.warnings() : health.server_errors())
+        lines.push_back(std::move(line));
+    const auto retention = process.retention.last_scan();
+    lines.insert(lines.end(), retention.warnings.begin(), retention.warnings.end());
+    // If the disk is full, warn about any reader that prevents old files from being deleted. Do so even if no retention
+    // limit is exceeded, because the reader would also block a manual `anel prune`.
+    const bool is_blocker_reported =
+        std::ranges::any_of(lines, [&](const auto& line) { return line.ends_with(retention.held); });
+    if (report.node.readiness == Readiness::no_space && !retention.held.empty() && !is_blocker_reported)
+        lines.push_back(retention.held);
+    lines.insert(lines.begin(), report.warnings.begin(), report.warnings.end());
+    return lines;
+}
+
+nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& process) {
+    const auto& node = report.node;
+    const auto& config = process.settings.node;
+    auto members = nlohmann::ordered_json::array();
+    auto incarnations = nlohmann::ordered_json::array();
+    if (node.view) {
+        for (const auto& member : node.view->members) {
+            members.push_back(member.id.value);
+            incarnations.push_back(std::format("{:016x}", member.incarnation.value));
+        }
+    }
+    const auto why = refuses_because(node.readiness);
+    const auto retention = process.retention.last_scan();
+    nlohmann::ordered_json json{
+        {"node", config.self.value},
+        {"incarnation", std::format("{:016x}", process.incarnation.value)},
+        {"version", this_build().version},
+        {"commit", this_build().commit},
+        {"protocols", this_build().protocols},
+        {"state", state_of(node)},
+        {"taking_pushes", !why},
+        {"refuses_because", why ? nlohmann::ordered_json(*why) : nullptr},
+        {"warnings", warnings_of(report, process)},
+        {"epoch", node.tip.epoch.value},
+        {"coordinator", nullptr},
+        {"members", members},
+        {"incarnations", incarnations},
+        {"ledger", hash_text(report.ledger.value)},
+        {"nodes_expected", process.settings.nodes_expected},
+        {"segment", node.tip.segment.value},
+        {"round", node.tip.round.value},
+        {"sequence", node.tip.sequence.value},
+        {"durable_round", node.durable.value},
+        {"readers", readers_json(retention.readers, node.tip.sequence)},
+        {"backup_age_seconds", retention.backup_age ? nlohmann::ordered_json(retention.backup_age->count()) : nullptr},
+        {"upload_age_seconds", retention.upload_age ? nlohmann::ordered_json(retention.upload_age->count()) : nullptr},
+        {"holder", node.holder},
+        {"parked", node.parked},
+        {"pending_messages", node.pending_messages},
+        {"pending_bytes", node.pending_bytes},
+        {"sessions", node.sessions},
+        {"idempotency_keys", node.idempotency_keys},
+        {"idempotency_window_seconds",
+         node.idempotency_window ? nlohmann::ordered_json(node.idempotency_window->count()) : nullptr},
+        {"clients", node.clients},
+        {"connections", report.transport.connections},
+        {"keys_needed", report.keys_needed},
+        {"open_to_network", report.open},
+        {"power_cut_risk",
+         process.power_cut_risk.empty() ? nlohmann::ordered_json{} : nlohmann::ordered_json(process.power_cut_risk)},
+        {"connections_max", process.settings.connections},
+        {"memory_bytes", resident_bytes()},
+        {"memory_bytes_max", process.settings.memory_bytes},
+        {"uptime_ms", ms(steady_now() - process.started.steady)},
+        {"token_timeout_ms", ms(config.timing.token_timeout)},
+        {"mode", name_of(node.view ? node.view->mode : config.mode)},
+        {"configured_mode", name_of(config.mode)},
+        {"hop_delay_ms", ms(process.settings.hop_delay)},
+        {"overdue_after_ms", ms(node.overdue_after)},
+        {"timing", timing_json(config.timing)},
+        {"format", name_of(config.format)},
+        {"settings", settings_json<nlohmann::ordered_json>(config.format, retention.settings)},
+        {"time_ms", moment_now().wall_us / 1000},
+        {"data", process.settings.data},
+        {"http_port", process.settings.http_port},
+        {"http_bind", process.settings.http_bind},
+    };
+    if (node.view) {
+        json["epoch"] = node.view->epoch.value;
+        json["coordinator"] = node.view->coordinator.value;
+    }
+    json["living"] = nlohmann::ordered_json::array();
+    for (const auto& [id, at] : report.living) {
+        json["living"].push_back({{"node", id.value},
+                                  {"address", at.clients},
+                                  {"cluster_address", at.nodes},
+                                  {"version", at.version},
+                                  {"protocols", at.protocols}});
+    }
+    if (config.remote_ledger) add_machines(json, report, process.health.now());
+    return json;
+}
+
+std::string as_text(const nlohmann::ordered_json& json) {
+    return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+}
+
+std::string status_json(const Report& report, const ProcessInfo& process) {
+    return as_text(status_object(report, process));
+}
+
+}  // namespace anel

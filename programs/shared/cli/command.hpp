@@ -1,0 +1,42 @@
+// Describes a subcommand of `anel` as plain data, which drives both the parser and the completion scripts.
+#pragma once
+
+#include <cmath>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "programs/shared/cli/arguments.hpp"
+
+namespace anel::command {
+
+struct Command {
+    std::string name;
+    std::string summary;
+    /// Runs the command and returns its exit code. The closure owns the variables that receive the option values.
+    std::function<int()> run;
+    std::vector<Option> options{};
+    std::string footer{};  ///< the end of --help: exit codes and examples
+    std::string group{};   ///< `anel --help` lists it under "GROUP commands:"
+    /// Hints for users who try an option from a similar program. Each entry pairs a space-separated list of such
+    /// options with our alternative.
+    std::vector<std::pair<std::string_view, std::string_view>> hints{};
+    std::vector<std::string_view> synonyms{};   ///< other names that users may guess for this command
+    std::vector<std::string>* typed = nullptr;  ///< if set, receives the command's name and arguments
+
+    /// @return the new option, valid until the next call
+    Option& add(const std::string& option, const Destination& destination, const std::string& help,
+                const std::string& value_name = {}) {
+        return options.emplace_back(Option{option, destination, help, value_name});
+    }
+};
+
+/// Adds `--nodes`, which defaults to ANEL_NODES.
+void add_nodes_option(Command& command, std::string& nodes);
+/// Adds `--key`. Its default is ANEL_KEY.
+void add_key_option(Command& command, std::string& key_file);
+/// Adds `--timeout`, in seconds. Its default is the current value of `seconds`.
+void add_timeout_option(Command& command, double& seconds, const std::string& help, std::uint64_t least_ms = 1);
+[[nodiscard]] inline int timeout_ms_of(double seconds) { return static_cast<int>(std::lround(seconds * 1000)); }
+
+}  // namespace anel::command

@@ -1,0 +1,80 @@
+#include "store/backup/hold.hpp"
+
+#include <format>
+#include <utility>
+
+#include "common/text/escape.hpp"
+#include "ring/ledger/markers.hpp"
+#include "store/read/reader_names.hpp"
+#include "store/retention/backup_failures.hpp"
+#include "store/verify/backup_contents.hpp"
+
+namespace anel {
+namespace {
+
+/// Every way to write a path must give the same text, and nodes must be able to show it.
+std::string text_of_path(const std::filesystem::path& target) {
+    std::error_code error;
+    auto path = std::filesystem::weakly_canonical(std::filesystem::absolute(target, error), error);
+    if (error) path = target;
+    std::string text;
+    append_escaped(text, (path / "").parent_path().string());
+    return text;
+}
+
+Result<std::uint64_t> series_of(const std::filesystem::path& target) {
+    auto backup = ANEL_TRY(open_folder_to_read(target));
+    ANEL_TRY(open_inner_folders(backup));
+    return ANEL_TRY(read_contents(backup)).value_or(BackupContents{}).series;
+}
+
+}  // namespace
+
+BackupHold::BackupHold(std::filesystem::path folder, const std::filesystem::path& target)
+    : folder_{std::move(folder)}, target_{target}, path_{text_of_path(target)}, stem_{name_for_target(path_)} {}
+
+void BackupHold::change(const std::function<Result<void>(const Folders&)>& step) {
+    const auto done = open_folder_to_read(folder_).and_then([&](Folders folders) -> Result<void> {
+        if (!ANEL_TRY(open_inner_folders(folders)) || ANEL_TRY(has_marker(folders, Marker::backup))) return {};
+        return step(folders);
+    });
+    if (!done) error_ = done.error();
+}
+
+void BackupHold::keep_everything() {
+    keeps_everything_ = true;
+    change([&](const Folders& folders) { return make_reader(folders, {stem_, {}, {}, path_, {}}); });
+}
+
+void BackupHold::move_to(Round round, Sequence sequence) {
+    const auto series = series_of(target_);
+    if (!series) return;  // the update repairs a damaged list of contents, and we are called again
+    const auto name = std::format("{}-{:08x}", stem_, *series >> 32U);
+    error_.reset();
+    change([&](const Folders& folders) -> Result<void> {
+        if (!ANEL_TRY(raise_reader(folders, name, sequence, round))) {
+            ANEL_TRY(make_reader(folders, {name, sequence, {}, path_, round}));
+            created_ = name;
+        }
+        // A damaged backup begins a new series.
+        if (!name_.empty() && name_ != name) ANEL_TRY(remove_reader(folders, name_));
+        name_ = name;
+        ANEL_TRY(remove_reader(folders, stem_));
+        others_.clear();
+        const auto readers = ANEL_TRY(list_readers(folders));
+        for (const auto& reader : readers) {
+            if (reader.backup == path_ && reader.name != name) others_.push_back(reader.name);
+        }
+        return {};
+    });
+}
+
+void BackupHold::finish(const std::optional<Error>& failure) {
+    change([&](const Folders& folders) -> Result<void> {
+        if (!failure) return clear_backup_failures(folders, path_);
+        if (keeps_everything_) ANEL_TRY(remove_reader(folders, stem_));
+        return record_backup_failure(folders, path_, failure->message());
+    });
+}
+
+}  // namespace anel

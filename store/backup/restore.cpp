@@ -1,0 +1,223 @@
+#include "store/backup/restore.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <format>
+
+#include "common/files/data_folder/folder_lock.hpp"
+#include "common/files/data_folder/remove_tree.hpp"
+#include "common/files/io/durable_file.hpp"
+#include "common/files/io/file_lock.hpp"
+#include "common/files/users/privilege.hpp"
+#include "common/reading/source.hpp"
+#include "common/text/lines.hpp"
+#include "ring/ledger/markers.hpp"
+#include "store/backup/claim.hpp"
+#include "store/backup/restore_limit.hpp"
+#include "store/read/erased_list.hpp"
+#include "store/read/erased_text.hpp"
+#include "store/repair/backup_commit.hpp"
+#include "store/repair/earlier/format_8.hpp"
+#include "store/verify/backup_contents.hpp"
+#include "store/verify/ledger_files.hpp"
+
+namespace anel {
+namespace {
+
+/// Whether this directory entry is part of a backup or of an interrupted update.
+bool is_part_of_backup(const std::string& name) {
+    return is_text_name(name) || waiting_file(name) || name == ledger_folder || name == unfinished_ledger ||
+           name == staging_folder;
+}
+
+class Restorer {
+public:
+    explicit Restorer(const RestoreOptions& options) : options_{options} {}
+
+    Result<RestoreReport> run() {
+        ANEL_TRY(enter_data_folder(options_.folder));
+        ANEL_TRY(open_backup());
+        ANEL_TRY(choose_files());
+        ANEL_TRY(claim_folder());
+        auto report = copy().and_then([&] { return check_and_adopt(); });
+        if (!report) {
+            static_cast<void>(clear_target(folder_));
+            if (report.error().code != ErrorCode::disk_full) return report;
+            return std::unexpected{does_not_fit(backup_, sizes_, folder_, report.error())};
+        }
+        if (report->old_ledger) ANEL_TRY(remove_tree(folder_.data, *std::exchange(report->old_ledger, std::nullopt)));
+        ANEL_TRY(remove_marker(folder_, Marker::unfinished));
+        return report;
+    }
+
+private:
+    Result<void> open_backup() {
+        ANEL_TRY(add_target_folder(options_.backup));
+        backup_ = ANEL_TRY(open_folder_to_read(options_.backup));
+        if (!ANEL_TRY(plan_migration(backup_))) ANEL_TRY(check_folder_version(backup_));
+        if (backup_.data.lock(LockKind::shared) == Lock::busy)
+            return unusable(options_.backup.string() + " is being updated", "try again when that has finished");
+        for (const auto* ledger : {ledger_folder, unfinished_ledger}) {
+            if (backup_.data.find(std::format("{}/{}", ledger, name_of(Marker::backup)))) return {};
+        }
+        return unusable(options_.backup.string() + " is not a finished backup (.anel/backup is missing)",
+                        "if it is a plain copy of a data folder, use anel repair --adopt instead");
+    }
+
+    /// Decides which of the oldest files to leave out.
+    Result<void> choose_files() {
+        const bool has_ledger = ANEL_TRY(open_inner_folders(backup_));
+        sizes_ = ANEL_TRY(measure_text(backup_));
+        if (options_.retention_bytes != 0) left_out_ = sizes_.last_left_out(options_.retention_bytes);
+        if (left_out_ == 0 || options_.accept_loss || !has_ledger) return {};
+        return check_all_read(backup_, sizes_, left_out_).transform_error([&](Error error) {
+            return explained(std::move(error));
+        });
+    }
+
+    Result<void> claim_folder() {
+        const auto& path = options_.folder;
+        const mode_t of_backup = (backup_.data.permissions_of(".") & ~mode_t{S_IWOTH}) | S_IRWXU;
+        ANEL_TRY(create_target(path, options_.mode.value_or(of_backup)));
+        folder_ = ANEL_TRY(open_data_folder(path, std::nullopt, OldLedger::allow));
+        marker_ = ANEL_TRY(claim_target(folder_, unfinished_restore));
+        return {};
+    }
+
+    [[nodiscard]] bool is_left_out(std::optional<std::uint64_t> file) const { return file && *file <= left_out_; }
+
+    Result<void> copy() {
+        const auto& from = backup_.data;
+        auto names = ANEL_TRY(from.names());
+        std::erase_if(names,
+                      [&](const auto& name) { return !is_part_of_backup(name) || is_left_out(rotated_number(name)); });
+        std::ranges::partition(names, is_ledger_name);  // see claim_target()
+        for (const auto& name : names) total_bytes_ += from.size_of(name);
+        for (const auto& name : names) ANEL_TRY(copy_entry(from, folder_.data, name));
+        return folder_.data.sync();
+    }
+
+    Result<void> copy_entry(const Folder& from, const Folder& to, const std::string& name) {
+        const auto source = ANEL_TRY(from.open_file(name, O_RDONLY | O_NONBLOCK | O_NOFOLLOW));
+        const auto status = ANEL_TRY(source.status());
+        if (may_be_planted(source, from))
+            return unusable(std::format("{} in the backup has a different owner from its folder", name),
+                            "chown the whole backup to one user");
+        const mode_t permissions = status.mode & (status.is_folder() ? ACCESSPERMS : DEFFILEMODE) & ~mode_t{S_IWOTH};
+        if (status.is_folder()) return copy_folder(Folder{source}, to, name, permissions);
+        const auto read = [&](std::span<std::byte> into, std::uint64_t at) {
+            options_.progress("copying", copied_bytes_ += into.size(), total_bytes_);
+            return source.read(into, at);
+        };
+        ANEL_TRY(copy_bytes(read, status.bytes, {}, to, name, permissions));
+        // Preserve the time, because it is used to determine the backup's age.
+        static_cast<void>(to.touch(name, ANEL_TRY(source.times()).modified_ns));
+        return {};
+    }
+
+    Result<void> copy_folder(const Folder& source, const Folder& to, const std::string& name, mode_t permissions) {
+        ANEL_TRY(to.add_folder(name, permissions | S_IRWXU));
+        const auto folder = ANEL_TRY(to.open_folder(name));
+        const auto names = ANEL_TRY(source.names());
+        for (const auto& inner : names) {
+            if (is_hidden_name(inner) || (name == index_folder && is_left_out(parse_number(inner)))) continue;
+            ANEL_TRY(copy_entry(source, folder, inner));
+        }
+        return folder.sync();
+    }
+
+    /// Records that the files were left out on purpose, as retention does when it deletes them.
+    Result<void> mark_left_out() {
+        if (left_out_ == 0) return {};
+        const auto manifest = ANEL_TRY(read_manifest(folder_.anel));
+        if (left_out_ >= manifest.back().number) return manifest_is_cut(options_.backup);
+        if (manifest.is_trimmed(left_out_)) return {};
+        ANEL_TRY(make_folder(folder_, folder_.anel, index_folder));
+        ANEL_TRY(drop_index(folder_, manifest.file(left_out_), manifest.after(left_out_)));
+        return trim_last_entries(folder_);
+    }
+
+    /// A replica's node adopts the folder later. Until then, the list of contents would only keep the operator from
+    /// changing the settings.
+    Result<void> clear_contents() {
+        ANEL_TRY(replace_file(folder_.anel, name_of(Marker::backup), {}, "marker"));
+        return {};
+    }
+
+    Result<RestoreReport> report_of(RepairReport adoption) {
+        RestoreReport report{std::move(adoption)};
+        const auto restored = ANEL_TRY(open_to_read(options_.folder));
+        report.first_sequence = ANEL_TRY(restored.output.oldest()).base_sequence.next();
+        report.files_left_out = sizes_.count_up_to(left_out_);
+        // The list came from the data folder, so it must not make a later erasure destroy what the backup has kept.
+        const auto listed = read_erased(restored.folders).value_or(SequenceSet{});
+        FolderReader reader{options_.folder};
+        if (listed.empty() || !reader.refresh()) return report;
+        report.unerased = ANEL_TRY(find_unerased(reader, listed));
+        ANEL_TRY(write_erasure(restored.folders, erased_list_name, {listed.without(report.unerased)}));
+        return report;
+    }
+
+    Result<RestoreReport> check_and_adopt() {
+        const auto explain = [&](Error error) { return explained(std::move(error)); };
+        if (ANEL_TRY(plan_migration(folder_))) {
+            const auto locked = ANEL_TRY(open_folder_to_read(options_.folder));
+            ANEL_TRY(take_exclusive_folder_lock(locked.data, locked));
+            ANEL_TRY(migrate_format_8(locked));
+        }
+        ANEL_TRY(settle_restored_backup(options_.folder).transform_error(explain));
+        ANEL_TRY(open_inner_folders(folder_));
+        ANEL_TRY(mark_left_out().transform_error(explain));
+        leave_data_folder();
+        options_.copied();
+        RepairOptions adoption;
+        adoption.folder = options_.folder;
+        adoption.mode = RepairMode::adopt;
+
+        adoption.accept_loss = options_.accept_loss;
+        adoption.progress = options_.progress;
+        // A replica's node adopts the folder itself, so it is only checked here.
+        auto report =
+            ANEL_TRY((options_.as_replica ? prepare_repair(adoption) : repair(adoption)).transform_error(explain));
+        if (report.first_ledger)
+            return std::unexpected{explained({ErrorCode::ledger_damaged, ".anel/ledger is missing"})};
+        if (options_.as_replica) ANEL_TRY(clear_contents());
+        if (options_.accept_loss)  // the adoption may have given up more
+            report.given_up =
+                ANEL_TRY(verify_ledger(options_.folder, VerifyScope::checksums, options_.progress)).given_up;
+        return report_of(std::move(report));
+    }
+
+    /// Rewords errors about a damaged ledger, whose usual hints apply to a data folder rather than a backup.
+    Error explained(Error error) {
+        const bool is_damage = error.code == ErrorCode::ledger_damaged || error.code == ErrorCode::modified_externally;
+        if (!is_damage || error.hint.text == accept_loss_hint) return error;
+        const auto contents = open_inner_folders(backup_).and_then([&](bool) { return read_contents(backup_); });
+        const auto listed = contents.value_or(std::nullopt).value_or(BackupContents{});
+        return {error.code,
+                std::format("{} cannot be restored: {}",
+                            listed.is_listed() ? sequences_text(listed.first, listed.end.sequence) : "the backup",
+                            error.cause),
+                options_.accept_loss || options_.as_replica
+                    ? std::format("replace the bad files in {}, and try again", options_.backup.string())
+                    : accept_loss_hint};
+    }
+
+    const RestoreOptions& options_;
+    Folders backup_;
+    Folders folder_;
+    File marker_;  ///< locked while this restore runs
+    TextSizes sizes_;
+    std::uint64_t left_out_ = 0;  ///< the files up to this number are not copied
+    std::uint64_t total_bytes_ = 0;
+    std::uint64_t copied_bytes_ = 0;
+};
+
+}  // namespace
+
+Result<RestoreReport> restore(const RestoreOptions& options) { return Restorer{options}.run(); }
+
+}  // namespace anel

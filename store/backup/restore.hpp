@@ -1,0 +1,45 @@
+// `anel restore` creates a data folder from a backup. The folder is unusable until the restore has completed.
+//
+// The backup is never modified. It is copied file by file, and the remaining steps work on the copy: finishing or
+// rolling back an interrupted update, verifying all text, and adopting the ledger. The `unfinished` marker prevents
+// nodes from starting until these steps are done. If the restore fails, the marker is left in place so that a node does
+// not start a new, empty log in the folder.
+#pragma once
+
+#include <sys/types.h>
+
+#include "store/read/sequence_set.hpp"
+#include "store/repair/repair.hpp"
+
+namespace anel {
+
+struct RestoreOptions {
+    std::filesystem::path backup;
+    std::filesystem::path folder;  ///< must be new, empty, or left by an unfinished restore
+    bool accept_loss = false;
+    bool as_replica = false;  ///< keep the existing ledger, so that the node can rejoin its replicated log
+    /// If not 0, the oldest files are left out until the output and its index fit in this size.
+    std::uint64_t retention_bytes = 0;
+    std::optional<mode_t> mode{};  ///< the mode of `folder` if it is new; defaults to that of the backup
+    Progress progress = no_progress;
+    /// A hook for changing the owner of the copied files. It runs with the permissions of the user who started the
+    /// restore.
+    std::function<void()> copied = [] {};
+};
+
+struct RestoreReport : RepairReport {
+    explicit RestoreReport(RepairReport adoption) : RepairReport{std::move(adoption)} {}
+
+    std::uint64_t files_left_out = 0;  ///< because of `retention_bytes`
+    SequenceSet unerased;              ///< messages that were erased in the original, but not in the backup
+    Sequence first_sequence;           ///< the oldest message in the restored folder
+};
+
+/// Returns the findings for the restored folder. Fails with `folder_unusable` if there is no backup, or if the folder
+/// is in use or not empty. Fails with `modified_externally` or `ledger_damaged` if the backup is incomplete. May also
+/// fail with `disk_full`, `io_failed` or `sync_failed`.
+/// Also fails with `unsupported` for another format version, or with `bad_configuration` if the size limit would leave
+/// out messages that a named reader has yet to process.
+Result<RestoreReport> restore(const RestoreOptions& options);
+
+}  // namespace anel

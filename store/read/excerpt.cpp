@@ -1,0 +1,137 @@
+#include "store/read/excerpt.hpp"
+
+#include <fcntl.h>
+
+#include <algorithm>
+#include <chrono>
+#include <format>
+#include <span>
+#include <utility>
+
+#include "common/reading/erased_line.hpp"
+#include "common/text/lines.hpp"
+#include "ring/ledger/output/output_file.hpp"
+
+namespace anel {
+namespace {
+
+/// No message is this long, even with escapes. The limit keeps a damaged file from exhausting memory.
+constexpr std::size_t excerpt_line_bytes_max = std::size_t{1} << 30U;
+
+/// Consumes `prefix`, a number, and the character after the number.
+std::optional<std::uint64_t> take_field(std::string_view& text, std::string_view prefix, char end) {
+    if (!text.starts_with(prefix)) return std::nullopt;
+    text.remove_prefix(prefix.size());
+    return parse_number(take_until(end, text));
+}
+
+/// The inverse of utc_text().
+std::optional<WallTime> parse_utc_text(std::string_view text) {
+    using namespace std::chrono;
+    if (text.size() != std::string_view{"2026-12-26T14:00:03.000250Z"}.size()) return std::nullopt;
+    bool is_valid = true;
+    const auto at = [&](std::size_t begin, std::size_t digits) {
+        const auto number = parse_number<unsigned>(text.substr(begin, digits));
+        is_valid = is_valid && number.has_value();
+        return number.value_or(0);
+    };
+    const year_month_day date{year{static_cast<int>(at(0, 4))}, month{at(5, 2)}, day{at(8, 2)}};
+    const auto clock = hours{at(11, 2)} + minutes{at(14, 2)} + seconds{at(17, 2)} + microseconds{at(20, 6)};
+    if (!is_valid || !date.ok()) return std::nullopt;
+    return (sys_days{date} + clock).time_since_epoch().count();
+}
+
+}  // namespace
+
+Excerpt excerpt_of(Folder folder, std::vector<std::string> names) {
+    std::erase_if(names, [](const std::string& name) { return !name.starts_with("output"); });
+    std::ranges::sort(names, {}, [](const std::string& name) { return std::pair{rotated_number(name), name}; });
+    Excerpt excerpt{std::move(folder), {}, {}};
+    for (const auto& name : names) {
+        const auto number = rotated_number(name).value_or(0);
+        const bool is_duplicate = !excerpt.names.empty() && excerpt.names.back() == rotated_name(number);
+        const bool is_read = name == rotated_name(number) || (name == archive_name(number) && !is_duplicate);
+        (is_read ? excerpt.names : excerpt.others).push_back(name);
+    }
+    return excerpt;
+}
+
+Result<std::optional<Excerpt>> open_excerpt(const std::filesystem::path& folder) {
+    auto folders = open_folder_to_read(folder);
+    if (!folders || folders->data.has(ledger_folder).value_or(true)) return std::nullopt;
+    auto names = folders->data.names().value_or(std::vector<std::string>{});
+    // A data folder that has lost its ledger is not an excerpt, and neither is a mirror or an interrupted copy.
+    const auto is_of_ledger = [](const std::string& name) {
+        return name == output_name || name == ".unfinished" || name.starts_with(ledger_folder);
+    };
+    if (std::ranges::any_of(names, is_of_ledger)) return std::nullopt;
+    auto excerpt = excerpt_of(std::move(folders->data), std::move(names));
+    if (excerpt.names.empty()) return std::nullopt;
+    auto lines = ExcerptLines::open(excerpt, excerpt.names.front());
+    if (lines && lines->next().value_or("").starts_with("Container ")) {
+        return failure(ErrorCode::bad_configuration,
+                       std::format("{} has no ledger, and its files use the classic format, whose lines have no "
+                                   "sequence numbers",
+                                   folder.string()),
+                       "specify the data folder or a backup");
+    }
+    return excerpt;
+}
+
+std::optional<RoundText> parse_excerpt_line(std::string_view line) {
+    constexpr std::string_view before_time = R"("time":")";
+    auto rest = line;
+    const auto sequence = take_field(rest, R"({"sequence":)", ',');
+    const auto round = take_field(rest, R"("round":)", ',');
+    if (!sequence || *sequence == 0 || !round || !rest.ends_with('\n')) return std::nullopt;
+    std::optional<WallTime> time;
+    if (rest.starts_with(R"("container":)") || hash_of_erased(line)) time = 0;
+    if (rest.starts_with(before_time)) {
+        rest.remove_prefix(before_time.size());
+        time = parse_utc_text(take_until('"', rest));
+    }
+    if (!time) return std::nullopt;
+    return RoundText{.round = {*round}, .wall_us = *time, .first = {*sequence}, .count = 1, .text = line};
+}
+
+Result<ExcerptLines> ExcerptLines::open(const Excerpt& excerpt, const std::string& name) {
+    ExcerptLines lines;
+    lines.name_ = name;
+    lines.file_ = ANEL_TRY(excerpt.folder.open_file(name, O_RDONLY | O_NONBLOCK));
+    if (!ANEL_TRY(lines.file_.status()).is_regular())
+        return failure(ErrorCode::io_failed, name + " is not a regular file");
+    // Without the size of the text, the reader ignores the seek table, and sees exactly what zstdcat prints.
+    if (name.ends_with(".zst")) lines.archive_ = ANEL_TRY(ArchiveReader::open(lines.file_, 0));
+    return lines;
+}
+
+Result<std::string_view> ExcerptLines::next() {
+    while (true) {
+        auto end = text_.find('\n', used_);
+        while (end == std::string::npos) {
+            const std::size_t searched = text_.size() - used_;
+            if (!ANEL_TRY(fill())) break;
+            end = text_.find('\n', searched);
+        }
+        const auto line = std::string_view{text_}.substr(used_, end == std::string::npos ? end : end + 1 - used_);
+        used_ += line.size();
+        if (line.empty() || line.find_first_not_of(" \n") != std::string_view::npos) return line;
+    }
+}
+
+Result<bool> ExcerptLines::fill() {
+    text_.erase(0, std::exchange(used_, 0));
+    const std::size_t before = text_.size();
+    if (before > excerpt_line_bytes_max) return failure(ErrorCode::io_failed, name_ + " has a line of more than 1 GiB");
+    text_.resize(before + archive_frame_bytes);
+    const auto into = std::as_writable_bytes(std::span{text_}).subspan(before);
+    auto read = archive_ ? archive_->read(file_, into, offset_) : file_.read(into, offset_);
+    text_.resize(before + read.value_or(0));
+    if (!read) return forward_error(read);
+    offset_ += *read;
+    if (*read == 0 && archive_ && archive_->has_met_damage())
+        return failure(ErrorCode::io_failed, std::format("{} is damaged after byte {} of its text", name_, offset_));
+    return *read > 0;
+}
+
+}  // namespace anel

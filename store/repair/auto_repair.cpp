@@ -1,0 +1,160 @@
+#include "store/repair/auto_repair.hpp"
+
+#include <algorithm>
+#include <format>
+#include <optional>
+
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/data_folder/folder_lock.hpp"
+#include "ring/ledger/check_start.hpp"
+#include "ring/ledger/last_backup.hpp"
+#include "ring/ledger/markers.hpp"
+#include "ring/ledger/output/discarded_text.hpp"
+#include "ring/ledger/output/output_writer.hpp"
+#include "store/keys/key_files.hpp"
+#include "store/read/reader_names.hpp"
+#include "store/repair/repair.hpp"
+
+namespace anel {
+namespace {
+
+using enum FindingKind;
+
+struct AutoPlan {
+    std::string accident;
+    std::uint64_t cut_at = UINT64_MAX;     ///< the output is cut off here, and then rewritten from the journal
+    std::uint64_t save_from = UINT64_MAX;  ///< the output from here on is saved first
+    bool adopts = false;
+};
+
+/// Returns null if nothing has happened to the output.
+const char* accident_of(const VerifyReport& report) {
+    if (report.has(ledger_copied)) return "the folder was copied";
+    if (report.has(output_missing)) return "output.txt was deleted";
+    if (report.has(output_replaced)) return "output.txt was replaced by another file";
+    for (const auto& finding : report.findings) {
+        if (!finding.is_fault) continue;
+        const auto kind = finding.kind;
+        if (kind == differs || kind == changed || kind == lost) return "output.txt was edited or shortened";
+        if (kind == appended || kind == trailing) return "text was appended to output.txt";
+    }
+    return nullptr;
+}
+
+/// Returns why the repair must be left to an operator, or null.
+Result<const char*> manual_repair_reason(const LedgerView& view, const RepairReport& report) {
+    const auto& folders = view.folders;
+    if (report.is_backup) return "it is a backup";
+    if (ANEL_TRY(has_marker(folders, Marker::replica))) return "it is a replica";
+    if (report.has(lost, changed, unchecked, index_lost, incomplete, sessions, file_missing, file_extra))
+        return "messages would be lost";
+    if (ANEL_TRY(keys_are_needed(folders))) return "it has keys";
+    for (const auto* name : {last_backup_file, last_upload_file}) {
+        if (ANEL_TRY(folders.anel.has(name))) return "it has a recorded backup";
+    }
+    if (!ANEL_TRY(list_readers(folders)).empty()) return "it has named readers";
+    return nullptr;
+}
+
+Hint manual_repair(const RepairReport& report, const std::filesystem::path& folder) {
+    if (report.is_backup) return std::format("to use its messages, run anel restore {} NEW_FOLDER", folder.string());
+    if (report.failure) return report.failure->hint;
+    return report.needs_adoption() ? hints::adopt(folder) : hints::repair(folder);
+}
+
+/// Decides what to do, without changing anything.
+/// @param otherwise  the objection to raise if there is no other, or null
+Result<std::optional<AutoPlan>> plan_auto_repair(const LedgerView& view, const char* otherwise) {
+    auto output = ANEL_TRY(OutputReader::open(view.folders));
+    auto nothing = ANEL_TRY(OutputReader::open_without_newest(view.folders));
+    const RepairReport found{ANEL_TRY(verify_ledger(view, output ? *output : nothing, VerifyScope::checksums))};
+    const auto* accident = accident_of(found);
+    if (accident == nullptr && !found.failure) return std::nullopt;
+    ANEL_TRY(check_not_closed(view.folders));
+    // The verifier gives up on a file whose text has all moved, so ask whether the journal can do without that file.
+    const auto report =
+        found.failure ? RepairReport{ANEL_TRY(verify_ledger(view, nothing, VerifyScope::checksums))} : found;
+    if (accident == nullptr || report.failure) return std::unexpected{*found.failure};
+    if (const auto* objection = ANEL_TRY(manual_repair_reason(view, report));
+        objection != nullptr || otherwise != nullptr) {
+        const auto hint = hint_for(view.folders, manual_repair(found, view.folders.path));
+        return modified_externally(std::format("{}, and {} is not repaired automatically, because {}", accident,
+                                               view.folders.path.string(), objection ? objection : otherwise),
+                                   Hint::on_own_line(hint.text));
+    }
+    // Text that may be the ring's own is not cut off. Nodes blank what a power cut has left, and an adoption keeps the
+    // rounds that were written while the folder was being copied.
+    const bool has_more_rounds = report.has(trailing) && !report.has(differs) &&
+                                 ANEL_TRY(output->has_torn_round_at(report.output_bytes, view.file.identity().format));
+    const bool is_other_file = found.has(output_missing, output_replaced);
+    AutoPlan plan{
+        .accident = accident,
+        .adopts = found.has(ledger_copied) || (is_other_file && (has_more_rounds || nothing.newest().number > 1))};
+    const bool will_be_blanked = report.has(trailing) && !report.is_restored();
+    if (will_be_blanked) plan.save_from = report.output_bytes;
+    if (has_more_rounds || will_be_blanked) return plan;
+    const auto* first = report.find(differs);
+    plan.cut_at = plan.save_from =
+        std::max(nothing.newest().base, first != nullptr ? first->bytes.begin : report.output_bytes);
+    return plan;
+}
+
+/// Leaves an output.txt that only lacks text. Returns the path of the copy of what was cut off, if there is one.
+Result<std::optional<std::filesystem::path>> cut_output(const LedgerView& view, const AutoPlan& plan) {
+    ANEL_TRY(OutputWriter::create(view.folders));
+    auto output = ANEL_TRY(OutputWriter::reopen(view.folders));
+    const auto size = ANEL_TRY(output.size());
+    auto copy = ANEL_TRY(save_discarded_text(view.folders, output, {std::min(plan.save_from, size), size}));
+    ANEL_TRY(output.cut_off(plan.cut_at));
+    ANEL_TRY(output.make_durable(output.newest().base));
+    // Make a new file the ledger's own. An adoption would do that too, but drop the journal that the next accident needs.
+    auto identity = view.file.identity();
+    if (!plan.adopts && output.newest().number == 1 && !same_file(output.identity(), identity.output)) {
+        identity.output = output.identity();
+        ANEL_TRY(LedgerFile::replace(view.folders, identity));
+    }
+    return copy;
+}
+
+}  // namespace
+
+Result<bool> needs_auto_repair(const std::filesystem::path& folder) {
+    auto folders = ANEL_TRY(open_folder_to_read(folder));
+    if (!ANEL_TRY(open_inner_folders(folders))) return false;
+    const auto file = ANEL_TRY(LedgerFile::open(folders, false));
+    if (!file) return false;
+    ANEL_TRY(check_inner_folders(folders));
+    const auto boot = ANEL_TRY(this_boot());
+    return ANEL_TRY(plan_auto_repair({folders, *file, boot}, nullptr)).has_value();
+}
+
+Result<std::string> auto_repair(const std::filesystem::path& folder) {
+    // Lock the folder only if there is work, because the lock keeps nodes from starting.
+    if (!ANEL_TRY(needs_auto_repair(folder))) return "";
+    std::optional<AutoPlan> plan;
+    std::optional<std::filesystem::path> copy;
+    {
+        auto folders = ANEL_TRY(open_data_folder(folder, std::nullopt));
+        ANEL_TRY(check_inner_folders(folders));
+        const auto file = ANEL_TRY(LedgerFile::open(folders, true));
+        if (!file) return "";
+        const bool has_exclusive_locks =
+            take_exclusive_folder_lock(folders.data, folders) && take_exclusive_folder_lock(file->handle(), folders);
+        const auto boot = ANEL_TRY(this_boot());
+        const LedgerView view{folders, *file, boot};
+        plan = ANEL_TRY(plan_auto_repair(view, has_exclusive_locks ? nullptr : "other nodes are using it"));
+        if (!plan) return "";
+        copy = ANEL_TRY(cut_output(view, *plan));
+    }
+    RepairOptions options;
+    options.folder = folder;
+    options.mode = plan->adopts ? RepairMode::adopt : RepairMode::rewrite;
+    auto report = ANEL_TRY(repair(options));
+    if (!report.adopted && report.needs_adoption()) return modified_externally(describe(report, options).back());
+    if (copy) report.saved_text.push_back(copy->string());
+    auto line = plan->accident + "; it has been repaired, and no message was lost";
+    for (const auto& path : report.saved_text) line += ". The text that was removed is saved in " + path;
+    return line;
+}
+
+}  // namespace anel

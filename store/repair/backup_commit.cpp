@@ -1,0 +1,223 @@
+#include "store/repair/backup_commit.hpp"
+
+#include <format>
+
+#include "common/files/data_folder/folder_lock.hpp"
+#include "common/files/data_folder/remove_tree.hpp"
+#include "common/files/io/durable_file.hpp"
+#include "ring/ledger/markers.hpp"
+#include "ring/ledger/output/discarded_text.hpp"
+#include "ring/ledger/snapshot.hpp"
+#include "store/verify/ledger_files.hpp"
+
+namespace anel {
+namespace {
+
+enum class CutText { dropped, kept };
+
+/// Renames a file and syncs both the file and its folder. On FAT, syncing the folder alone does not persist the file's
+/// location and size.
+Result<void> rename_durably(const Folders& folders, const std::string& from, const std::string& to) {
+    ANEL_TRY(folders.data.rename(from, to));
+    const auto file = ANEL_TRY(folders.data.open_file(to));
+    ANEL_TRY(file.sync());
+    return folders.data.sync();
+}
+
+/// Deletes a ledger folder and syncs the deletion. Without the sync, a power cut on FAT could leave a directory entry
+/// that points to another file's blocks.
+Result<void> remove_ledger(const Folders& folders, const char* name) {
+    if (!ANEL_TRY(folders.data.has(name))) return {};
+    // Retry, because FUSE processes close() asynchronously. Until it finishes, a deleted file remains under a hidden
+    // name.
+    auto removed = remove_tree(folders.data, name);
+    for (int attempt = 0; !removed && attempt < 10; ++attempt) {
+        env().sleep(std::chrono::milliseconds{20});
+        removed = remove_tree(folders.data, name);
+    }
+    ANEL_TRY(std::move(removed));
+    return folders.data.sync();
+}
+
+/// The end of the old backup, according to its durable counter. Any later records were appended by the update.
+struct OldEnd {
+    SegmentNumber segment;
+    OutputFile file;
+    Position at;
+};
+
+Result<OldEnd> old_end(OpenedLedger& backup) {
+    const auto snapshot = ANEL_TRY(LedgerSnapshot::take(backup.view(), backup.output));
+    OldEnd end{
+        .segment = snapshot.newest_segment(), .file = snapshot.manifest().back(), .at = snapshot.journal_begin()};
+    const auto note_end = [&](Segment& segment, std::uint64_t) -> Result<void> {
+        if (segment.number() == end.segment) end.at = ANEL_TRY(segment.position_at(segment.durable()));
+        return {};
+    };
+    ANEL_TRY(snapshot.walk_journal({.segment = note_end}));
+    return end;
+}
+
+// --- before the commit ---------------------------------------------------------------------------
+
+Result<void> cut_off(const Folder& folder, const std::string& name, std::uint64_t bytes) {
+    const auto file = ANEL_TRY(folder.open_file(name, O_RDWR));
+    if (!file.valid()) return {};
+    if (ANEL_TRY(file.status()).bytes > bytes) ANEL_TRY(file.truncate(bytes));
+    return file.sync();
+}
+
+/// Truncates everything that the update appended. The journal is truncated first, so that an interruption cannot leave
+/// records whose text is missing.
+Result<void> roll_back(const std::filesystem::path& backup, CutText text) {
+    auto old = ANEL_TRY(open_to_read(backup));
+    const auto end = ANEL_TRY(old_end(old));
+    ANEL_TRY(cut_off(old.folders.journal, std::to_string(end.segment.value), end.at.file_offset));
+    const std::uint64_t indexed = std::max(old.mark.value_or(CheckpointMark{}).round.value, end.file.base_round);
+    ANEL_TRY(cut_off(old.folders.data, index_name(end.file.number),
+                     (indexed - end.file.base_round) * offsetof(IndexEntry, round)));
+    if (old.output.newest().number == end.file.number) {
+        if (text == CutText::kept)
+            ANEL_TRY(save_discarded_text(old.folders, old.output, {end.at.output_end, UINT64_MAX}));
+        ANEL_TRY(cut_off(old.folders.data, output_name, end.at.output_end - end.file.base));
+    }
+    return {};
+}
+
+// --- after the commit ----------------------------------------------------------------------------
+
+/// Moves a file from staging into the backup folder, unless it has already been moved. The file exists in at least one
+/// of the two places at all times.
+Result<void> move_in(const Folders& staged, const std::string& name) {
+    auto file = ANEL_TRY(staged.anel.open_file(name));
+    if (!file.valid()) return {};
+    // link() cannot overwrite a file, so link to a temporary name and then rename it. If an interrupted run already put
+    // the file in place, rename() does nothing, so we must delete the temporary name ourselves.
+    const auto& data = staged.data;
+    const auto* hidden = moving_output;
+    data.try_remove(hidden);
+    auto linked = data.link(file, hidden);
+    file = {};
+    if (linked == true) {
+        ANEL_TRY(data.sync());
+        ANEL_TRY(rename_durably(staged, hidden, name));
+        data.try_remove(hidden);
+        ANEL_TRY(staged.anel.remove(name));
+    } else if (!linked && lacks_links(linked.error())) {
+        ANEL_TRY(rename_durably(staged, std::format("{}/{}", staging_folder, name), name));
+    } else {
+        return linked ? io_failure("create " + name, EEXIST) : forward_error(linked);
+    }
+    return staged.anel.sync();
+}
+
+/// Moves the new output files into the backup, one rotation at a time. Each file is added to the old manifest without
+/// any rounds. If we are interrupted, the old ledger is still valid and treats the new files as trailing text.
+Result<void> rotate_old_backup(const std::filesystem::path& backup, const Folders& staged) {
+    std::optional old = ANEL_TRY(open_to_read(backup));
+    const auto end = ANEL_TRY(old_end(*old));
+    const auto newest = old->output.newest().number;
+    const auto old_ledger = std::move(old->folders.anel);
+    old.reset();
+    const auto manifest = ANEL_TRY(read_manifest(staged.anel));
+    for (auto next : manifest) {
+        if (next.number <= newest) continue;
+        ANEL_TRY(move_in(staged, rotated_name(next.number - 1)));
+        ANEL_TRY(move_in(staged, archive_name(next.number - 1)));
+        ANEL_TRY(create_file(staged.data, waiting_name(next), {.kind = "backup", .name = output_name}, {}));
+        next.segment = end.segment.next().value;
+        next.base_round = end.at.round.value;
+        next.base_sequence = end.at.sequence;
+        ANEL_TRY(write_manifest_entry(old_ledger, next));
+        ANEL_TRY(rename_durably(staged, waiting_name(next), output_name));
+    }
+    return move_in(staged, output_name);
+}
+
+/// Updates the segment counters to include the appended records, because the next update rolls back to these counters.
+Result<void> count_appended_records(const Folders& staged) {
+    const auto ledger = ANEL_TRY(LedgerFile::open(staged, false));
+    if (!ledger) return failure(ErrorCode::ledger_damaged, std::format("{}/ledger is missing", staging_folder));
+    const LedgerView view{staged, *ledger, ANEL_TRY(this_boot())};
+    auto output = ANEL_TRY(OutputReader::open_without_newest(staged));  // the new output is not in place yet
+    const auto snapshot = ANEL_TRY(LedgerSnapshot::take(view, output));
+    const auto journal = ANEL_TRY(snapshot.journal_files());
+    for (const auto& one : journal) {
+        const auto file = ANEL_TRY(staged.journal.open_file(one.name, O_RDWR));
+        if (ANEL_TRY(file.read_start(one.counters.size())) != as_text(one.counters))
+            ANEL_TRY(file.write({one.counters}, 0, "backup.write"));
+        ANEL_TRY(file.sync_data());
+    }
+    return {};
+}
+
+Result<void> roll_forward(const std::filesystem::path& backup) {
+    // This syncs the folders, so that the work of an interrupted run is durable before we build on it.
+    const auto staged = ANEL_TRY(open_staged_ledger(backup));
+    ANEL_TRY(remove_ledger(staged, unfinished_ledger));  // left by an abandoned adoption
+    ANEL_TRY(count_appended_records(staged));
+    return rotate_old_backup(backup, staged);
+}
+
+Result<void> settle(const std::filesystem::path& backup, CutText text) {
+    const auto folders = ANEL_TRY(open_folder_to_read(backup));
+    const auto& data = folders.data;
+    // Proceed only if the folder is still marked as a backup. Otherwise, it has become a live data folder, and leftover
+    // staging files must not be applied to it.
+    if (ANEL_TRY(is_committed(folders, ledger_folder)) && ANEL_TRY(data.has(staging_folder))) {
+        const bool is_staged = ANEL_TRY(is_committed(folders, staging_folder));
+        ANEL_TRY(is_staged ? roll_forward(backup) : roll_back(backup, text));
+        ANEL_TRY(is_staged ? rename_durably(folders, staging_folder, unfinished_ledger)
+                           : remove_ledger(folders, staging_folder));
+    }
+    // `.anel` does not exist between the two renames below. `anel repair --adopt` swaps ledgers in the same way.
+    if (ANEL_TRY(is_committed(folders, unfinished_ledger))) {
+        ANEL_TRY(data.sync());
+        if (ANEL_TRY(is_committed(folders, ledger_folder))) {
+            ANEL_TRY(remove_ledger(folders, replaced_ledger));
+            ANEL_TRY(rename_durably(folders, ledger_folder, replaced_ledger));
+        }
+        if (!ANEL_TRY(data.has(ledger_folder))) ANEL_TRY(rename_durably(folders, unfinished_ledger, ledger_folder));
+    }
+    if (!ANEL_TRY(is_committed(folders, ledger_folder))) return {};
+    return remove_ledger(folders, replaced_ledger);
+}
+
+}  // namespace
+
+Result<bool> is_committed(const Folders& folders, const char* ledger) {
+    return folders.data.has(std::format("{}/{}", ledger, name_of(Marker::backup)));
+}
+
+Result<Folders> open_staged_ledger(const std::filesystem::path& backup) {
+    auto staged = ANEL_TRY(open_folder_to_read(backup));
+    ANEL_TRY(make_inner_folders(staged, staging_folder));
+    return staged;
+}
+
+Result<void> settle_update(const std::filesystem::path& backup) { return settle(backup, CutText::dropped); }
+
+Result<bool> is_unsettled_backup(const Folders& folders) {
+    const auto& data = folders.data;
+    if (!ANEL_TRY(is_committed(folders, ledger_folder)))
+        return ANEL_TRY(is_committed(folders, unfinished_ledger)) && !ANEL_TRY(data.has(ledger_folder));
+    return ANEL_TRY(is_committed(folders, unfinished_ledger)) || ANEL_TRY(data.has(staging_folder)) ||
+           ANEL_TRY(data.has(replaced_ledger)) || !ANEL_TRY(data.has(".anel/journal")) ||
+           !ANEL_TRY(data.has(".anel/checkpoint"));
+}
+
+Result<void> settle_locked_backup(Folders folders) {
+    if (ANEL_TRY(is_committed(folders, ledger_folder))) ANEL_TRY(make_inner_folders(folders));
+    folders.anel = folders.journal = folders.checkpoint = {};  // they may be renamed
+    return settle(folders.path, CutText::kept);
+}
+
+Result<void> settle_restored_backup(const std::filesystem::path& backup) {
+    const auto folders = ANEL_TRY(open_folder_to_read(backup));
+    if (!ANEL_TRY(is_unsettled_backup(folders))) return {};
+    ANEL_TRY(check_folder_version(folders));
+    ANEL_TRY(take_exclusive_folder_lock(folders.data, folders));
+    return settle_locked_backup(folders);
+}
+
+}  // namespace anel

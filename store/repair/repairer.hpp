@@ -1,0 +1,20 @@
+// The cures of a RepairPlan that change the output. No node may be running.
+//
+// All functions can fail like repair().
+#pragma once
+
+#include "ring/ledger/output/output_writer.hpp"
+#include "store/repair/repair.hpp"
+#include "store/repair/salvage.hpp"
+
+namespace anel {
+
+/// Restores the output and the index from the journal, and saves the text that it overwrites.
+Result<void> rewrite_output(const LedgerView& view, OutputWriter& output, RepairReport& report);
+
+/// Restores what it can, accepts the rest, and starts a new ledger.
+/// @param salvage  what is left of a damaged ledger, or null if the journal is intact
+Result<void> adopt_output(const LedgerView& view, OutputWriter& output, const Salvage* salvage,
+                          const RepairOptions& options, RepairReport& report);
+
+}  // namespace anel

@@ -1,0 +1,144 @@
+#include "store/replication/replica/local_replica.hpp"
+
+#include <format>
+
+#include "common/base/try.hpp"
+#include "common/files/data_folder/errors.hpp"
+#include "common/files/data_folder/remove_tree.hpp"
+#include "common/files/users/privilege.hpp"
+#include "ring/ledger/check_start.hpp"
+#include "ring/ledger/opened_ledger.hpp"
+#include "store/repair/backup_commit.hpp"
+#include "store/repair/repair.hpp"
+#include "store/replication/replica/replica_folder.hpp"
+
+namespace anel {
+namespace {
+
+Instant time_of_env() { return Instant{std::chrono::duration_cast<Duration>(env().now().time_since_epoch())}; }
+
+}  // namespace
+
+std::unexpected<Error> round_was_lost(Round round) {
+    return failure(ErrorCode::sync_failed, std::format("the disk lost round {} before it was synced", round.value),
+                   "check the disk, and restart the node to fetch the round from the replicated log again");
+}
+
+Result<std::optional<LedgerId>> LocalReplica::id_of(const std::filesystem::path& folder) {
+    auto folders = ANEL_TRY(open_folder_to_read(folder));
+    ANEL_TRY(check_not_closed(folders));
+    const bool inner = ANEL_TRY(open_inner_folders(folders));
+    const auto file = inner ? ANEL_TRY(LedgerFile::open(folders, false)) : std::nullopt;
+    if (file) return file->identity().id;
+    // Check for an interrupted adoption. Such a folder must not be treated as empty, because a node with an empty
+    // folder may create a new log.
+    ANEL_TRY(check_no_remains(folders));
+    return std::nullopt;
+}
+
+Result<std::unique_ptr<LocalReplica>> LocalReplica::open(Options options) {
+    std::unique_ptr<LocalReplica> replica{new LocalReplica{std::move(options)}};
+    ANEL_TRY(replica->start());
+    return replica;
+}
+
+/// On a single machine, a copied folder is rejected, because the original and the copy would assign the same sequence
+/// numbers to different messages. Replicas are safe to copy, because they all get their rounds from the same log.
+Result<bool> LocalReplica::take_over() const {
+    ANEL_TRY(settle_restored_backup(options_.folder));
+    if (!ANEL_TRY(is_whole_copy(options_.folder, options_.boot))) return false;
+    // Mark the folder as a replica first, so that it cannot be started as a standalone ledger if we crash.
+    const auto opened = ANEL_TRY(open_to_read(options_.folder));
+    ANEL_TRY(put_marker(opened.folders, Marker::replica));
+    const auto taken = ANEL_TRY(repair(adoption_options(options_.folder, options_.boot)));
+    if (!taken.old_ledger) return false;
+    (void)remove_tree(opened.folders.data, *taken.old_ledger);  // the new ledger has the same contents
+    return true;
+}
+
+Result<void> LocalReplica::start() {
+    LedgerOptions options;
+    options.folder = options_.folder;
+    options.format = options_.format;
+    options.settings = options_.settings;
+    options.replica_of = options_.id;
+    options.sync_took = options_.sync_took;
+    options.warn = options_.warn;
+    options.durable = [this](const Result<Round>& durable) { stored_ = std::max(stored(), durable.value_or(Round{})); };
+    options.boot = options_.boot;
+    const bool is_new = !id_of(options_.folder).value_or(options_.id).has_value();
+    auto ledger = FileLedger::open(options);
+    if (!ledger && ledger.error().code == ErrorCode::modified_externally && ANEL_TRY(take_over())) {
+        ledger = FileLedger::open(options);
+    }
+    ledger_ = ANEL_TRY(std::move(ledger));
+    lock_ = ANEL_TRY(RegisterFiles::open(options_.folder));
+    if (auto taken = lock_->take_id(NodeId{0}); !taken) {
+        if (taken.error().code != ErrorCode::id_taken) return forward_error(taken);
+        return unusable(
+            std::format("another running node writes to {}: each node of a replicated ledger needs a folder of its "
+                        "own",
+                        options_.folder.string()));
+    }
+    if (is_new) ANEL_TRY(bind_to_log());
+    auto history = ANEL_TRY(ledger_->read(Round{}));
+    segment_ = history.tip.segment;
+    if (ANEL_TRY(ledger_->ends_with_empty_segment())) {
+        ANEL_TRY(folders().journal.sync());
+    } else {
+        segment_ = ANEL_TRY(ledger_->grant(history.tip.epoch)).segment;
+    }
+    end_ = ANEL_TRY(ledger_->end());
+    stored_ = round();
+    // Reread the history if the grant changed the last round. The disk may have lost a record since the first read.
+    if (history.tip.round != round()) history = ANEL_TRY(ledger_->read(Round{}));
+    if (history.snapshot) snapshot_.reset(*history.snapshot, time_of_env());
+    for (const auto& round : history.rounds) snapshot_.apply(round, time_of_env());
+    if (history.has_many_segments) checkpoint();
+    return {};
+}
+
+Result<std::optional<LogStart>> LocalReplica::start_of_new_log() const {
+    if (!ANEL_TRY(has_marker(folders(), Marker::founder))) return std::nullopt;
+    return LogStart{options_.id, round(), end_.position.hash};
+}
+
+Result<void> LocalReplica::bind_to_log() const {
+    ANEL_TRY(put_marker(ledger_->folders(), Marker::replica));
+    ANEL_TRY(remove_marker(ledger_->folders(), Marker::founder));
+    return remove_marker(ledger_->folders(), Marker::newcomer);
+}
+
+Result<void> LocalReplica::write(LoggedRound next) {
+    // Do not rotate an empty output file. The node may have rotated for this round just before it was restarted.
+    const bool begins_file = next.begins_file && end_.fill.bytes > 0;
+    if (begins_file || segment_bytes_ >= 2 * options_.checkpoint_bytes) {
+        const auto new_output = begins_file ? std::optional{next.header.wall_us} : std::nullopt;
+        segment_ = ANEL_TRY(ledger_->rotate(segment_, round(), new_output));
+        segment_bytes_ = 0;
+    }
+    snapshot_.apply(next.record, time_of_env());
+    ANEL_TRY(ledger_->commit(segment_, std::move(next.record)));
+    unsynced_bytes_ += next.header.length;
+    segment_bytes_ += next.header.length;
+    backlog_.add(next.header.length, 1);
+    end_ = ANEL_TRY(ledger_->end());
+    // Stop if the disk has lost the round. The session table already includes the round's changes, so a checkpoint
+    // written now would be inconsistent.
+    if (round().value != next.header.round) return round_was_lost({next.header.round});
+    if (backlog_.is_due(options_, begins_file, snapshot_.keys().surplus_bytes())) checkpoint();
+    return {};
+}
+
+void LocalReplica::checkpoint() {
+    backlog_ = {};
+    sync();
+    ledger_->checkpoint(snapshot_.build(round(), end_.position.sequence, end_.position.wall_us));
+}
+
+void LocalReplica::sync() {
+    ledger_->sync(segment_, round(), false);
+    unsynced_bytes_ = 0;
+}
+
+}  // namespace anel

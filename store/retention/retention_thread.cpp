@@ -1,0 +1,298 @@
+#include "store/retention/retention_thread.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <format>
+#include <functional>
+#include <utility>
+
+#include "common/base/thread_name.hpp"
+#include "common/os/log.hpp"
+#include "common/os/priority.hpp"
+#include "ring/ledger/last_backup.hpp"
+#include "ring/ledger/output/removals.hpp"
+#include "store/retention/backup_failures.hpp"
+#include "store/search/word_index.hpp"
+
+namespace anel {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto wakeup_interval_min = 50ms;
+constexpr auto wakeup_interval_max = 1000ms;
+/// An upper bound on what a ring can write within `wakeup_interval_max`.
+constexpr std::uint64_t bytes_per_wakeup_max = std::uint64_t{2} << 30U;
+/// File sizes are rounded up to whole blocks, so writing a single byte can increase the total by a block.
+constexpr std::uint64_t block_bytes = in_blocks(1);
+constexpr auto check_every = 5s;
+/// The pace of the background pass over the old files. At this pace, a year of daily files takes three minutes.
+constexpr auto review_every = 2s;
+constexpr std::uint64_t files_per_review = 4;
+/// A rotation reads only the manifest's newest chunk, so this bounds how long damage to an older one goes unnoticed.
+constexpr auto reread_manifest_every = 5min;
+/// A grace period before we warn about deleted files that are still open. Nodes close such files within a second.
+constexpr auto closed_within = 5s;
+constexpr std::string_view held_back = "retention is held back: ";
+
+std::vector<std::int64_t> times_of(const Folders& folders) {
+    const auto& anel = folders.anel;
+    return {change_time(folders.data), change_time(folders.checkpoint), change_time(anel),
+            change_time(anel, index_folder), change_time(anel, words_folder)};
+}
+
+}  // namespace
+
+RetentionThread::RetentionThread(KnownLedger ledger, CheckSettings check_settings)
+    : ledger_{std::move(ledger)}, check_settings_{std::move(check_settings)} {
+    // Load the settings now, so that the first status includes them. The first scan reports any error.
+    if (ScanResult result; inspect(result)) publish(std::move(result));
+    thread_ = std::jthread{std::bind_front(&RetentionThread::run, this)};
+}
+
+RetentionThread::ScanResult RetentionThread::last_scan() const {
+    const std::lock_guard lock{mutex_};
+    return last_scan_;
+}
+
+void RetentionThread::run(const std::stop_token& stop) {
+    name_this_thread("anel-retention");
+    lower_thread_priority();
+    do {
+        scan_if_due(stop);
+        make_archives(stop);
+        make_word_indexes(stop);
+    } while (
+        sleep_unless_stopped(is_near_limit(bytes_per_wakeup_max) ? wakeup_interval_min : wakeup_interval_max, stop));
+}
+
+bool RetentionThread::sleep_unless_stopped(std::chrono::milliseconds time, const std::stop_token& stop) {
+    std::unique_lock lock{mutex_};
+    stopped_.wait_for(lock, stop, time, [] { return false; });
+    return !stop.stop_requested();
+}
+
+void RetentionThread::scan_if_due(const std::stop_token& stop) {
+    // Check the output's size between regular scans, because it can grow by hundreds of megabytes in that time.
+    const auto output = find_file((ledger_.folder / "output.txt")).value_or(FileStatus{});
+    const auto limit = settings_.retention.bytes;
+    const bool has_grown =
+        output.inode != output_.inode || output.bytes < output_.bytes || output.bytes - output_.bytes > limit / 32;
+    const auto begun = Clock::now();
+    if (!(has_grown && limit != 0) && begun < poll_at_) return;
+    output_ = output;
+    ScanResult result;
+    const auto report =
+        inspect(result).and_then([&] { return update_inventory(); }).and_then([&] { return scan(result, stop); });
+    if (!report) {
+        result.warnings.push_back("retention failed: " + report.error().message());
+        prune_gate_.reopen();
+    }
+    // Whatever prevents pruning is usually temporary, so retry soon.
+    poll_after_ = has_grown ? wakeup_interval_min : std::min<Clock::duration>(2 * poll_after_, wakeup_interval_max);
+    if (report && report->obstacle == PruneReport::Obstacle::none) poll_after_ = wakeup_interval_max;
+    poll_at_ = begun + poll_after_;
+    publish(std::move(result));
+}
+
+Result<void> RetentionThread::inspect(ScanResult& result) {
+    auto folders = ANEL_TRY(open_folder_to_read(ledger_.folder));
+    result.disk = disk_space_at(folders.data);
+    if (!ANEL_TRY(open_inner_folders(folders))) return {};
+    const auto wall_time = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+    result.backup_age = age_of_backup(folders, last_backup_file, wall_time);
+    result.upload_age = age_of_backup(folders, last_upload_file, wall_time);
+    times_ = times_of(folders);
+    settings_ = {};
+    settings_ = result.settings = ANEL_TRY(read_settings(folders));
+    result.readers = ANEL_TRY(list_readers(folders));
+    if (Clock::now() >= check_at_) {
+        checks_.run(result.readers, {damaged_.exchange(0)});
+        check_at_ = Clock::now() + check_every;
+    }
+    const bool compresses = settings_.compress != Compress::off;
+    std::erase_if(not_compressed_,
+                  [&](const auto& one) { return !compresses || !folders.data.find(rotated_name(one.first)); });
+
+    if (Clock::now() >= check_output_at_) {
+        output_fault_ = output_check_.run();
+        check_output_at_ = Clock::now() + wakeup_interval_max * 9 / 10;
+    }
+
+    result.warnings = check_settings_(settings_);
+    result.is_output_changed = !output_fault_.empty();
+    if (result.is_output_changed) result.warnings.push_back(output_fault_);
+    const auto failures = ANEL_TRY(list_backup_failures(folders));
+    result.failed_backups = failures.size();
+    std::ranges::copy(failures, std::back_inserter(result.warnings));
+    std::ranges::copy(checks_.warnings(), std::back_inserter(result.warnings));
+    if (const auto missing = inventory_.find_missing(folders); missing != 0) {
+        result.warnings.push_back(
+            std::format("{} is missing, although older and newer files exist: run anel repair {} --from BACKUP",
+                        rotated_name(missing), ledger_.folder.string()));
+    }
+    if (const auto missing = inventory_.find_missing_oldest(folders); missing != 0)
+        result.warnings.push_back(
+            std::format("{}{}: {}", rotated_name(missing), missing_oldest, missing_oldest_hint(ledger_.folder)));
+    if (result.upload_age && folders.anel.find("offsite-damaged"))
+        result.warnings.emplace_back(
+            "the off-site repository has failed its check, so it may not be restorable: run restic check");
+    if (compresses && !compress_error_.empty()) result.warnings.push_back(compress_error_);
+    if (!not_compressed_.empty()) result.warnings.push_back(not_compressed_.begin()->second);
+    // It is normal for a reader to keep one deleted file open, and a file is about one eighth of the size limit. Warn
+    // only if much more space than that is in use.
+    const auto held = removed_.bytes_held(Clock::now() - closed_within);
+    if (settings_.retention.bytes != 0 && held > settings_.retention.bytes / 2) {
+        result.warnings.push_back(
+            std::format("a program is holding deleted files of {} open, and they use more than half of the retention "
+                        "limit: find the "
+                        "program with lsof +L1, and stop it",
+                        ledger_.folder.string()));
+    }
+    if (result.disk.is_low()) {
+        result.warnings.push_back(std::format(
+            "the disk of {} has less than {} MiB left: free some space, or limit the output with anel settings",
+            ledger_.folder.string(), (result.disk.reserve() + (1U << 20U) - 1) >> 20U));
+    }
+    return {};
+}
+
+Result<void> RetentionThread::update_manifest() {
+    const bool rereads = Clock::now() >= manifest_read_at_ + reread_manifest_every;
+    if (!rereads && ledger_.manifest.back().number == inventory_.range().newest) return {};
+    const auto known = rereads ? KnownLedger{ledger_.folder} : ledger_;
+    ledger_.manifest = ANEL_TRY(open_to_read(known, MissingOutput::allow)).output.manifest();
+    if (rereads) manifest_read_at_ = Clock::now();
+    old_files_ = {};
+    return {};
+}
+
+Result<void> RetentionThread::update_inventory() {
+    auto folders = ANEL_TRY(open_folder_to_read(ledger_.folder));
+    if (!ANEL_TRY(open_inner_folders(folders))) return {};
+    const bool needs_sizes = settings_.retention.bytes != 0;
+    if (inventory_gate_.opens({times_, needs_sizes}, Clock::now())) {
+        if (auto updated = inventory_.update(folders, ledger_.manifest, needs_sizes); !updated) {
+            inventory_gate_.reopen();
+            return updated;
+        }
+    }
+    ANEL_TRY(update_manifest());
+    if (Clock::now() < review_at_) return {};
+    review_at_ = Clock::now() + review_every;
+    indexer_.add(inventory_.review_next(folders, files_per_review));
+    return {};
+}
+
+void RetentionThread::examine(const FileNumbers& numbers) {
+    if (numbers.empty()) return;
+    const auto folders = open_folder_to_read(ledger_.folder);
+    if (!folders) return;  // the next scan reports the error
+    for (const auto number : numbers) inventory_.examine(*folders, number);
+}
+
+Result<PruneReport> RetentionThread::scan(ScanResult& result, const std::stop_token& stop) {
+    // Scan even if no retention limit is set, so that we can report a reader that would block `anel prune`.
+    if (!settings_.retention.any() && result.readers.empty()) return PruneReport{};
+    const auto now = std::chrono::floor<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
+    PruneOptions options{.now_us = now.count(), .needs_total = is_near_limit(block_bytes), .pause = [&] {
+                             return sleep_unless_stopped(10ms, stop);
+                         }};
+    options.removed = &removed_;
+    options.sweeps = ledger_.manifest.is_sweep_due();
+    for (const auto& [file, why] : not_compressed_) options.not_compressible.insert(file);
+    if (prune_gate_.opens(prune_inputs(result, options), Clock::now())) {
+        pruned_ = ANEL_TRY(prune(ledger_, options));
+        for (const auto& file : pruned_.removed) {
+            log_info("retention has removed {}, up to sequence {}", rotated_name(file.number), file.last.value);
+        }
+    }
+    const auto& report = pruned_;
+    if (report.slowest) result.held = report.held_text();
+    result.is_held_by_backup = report.obstacle == PruneReport::Obstacle::reader && report.slowest->is_hold();
+    const bool is_oversized = report.obstacle == PruneReport::Obstacle::oversized;
+    if (is_oversized) result.held = report.oversized_text(settings_.retention.bytes);
+    if (is_oversized || report.obstacle == PruneReport::Obstacle::reader) {
+        result.warnings.push_back(std::string{held_back} + result.held);
+    }
+    return report;
+}
+
+RetentionThread::PruneInputs RetentionThread::prune_inputs(const ScanResult& result, const PruneOptions& options) {
+    PruneInputs inputs{settings_, options.not_compressible, result.disk.has_headroom(), old_files_at(options.now_us),
+                       inventory_.oldest()};
+    if (is_near_limit(block_bytes)) inputs.output_bytes = output_.bytes;
+    if (is_near_limit(block_bytes) || pruned_.obstacle != PruneReport::Obstacle::none) inputs.times = times_;
+    if (const auto slowest = slowest_before(result.readers, ledger_.manifest.back())) {
+        const auto& file = slowest->is_hold() ? ledger_.manifest.with_round(slowest->round.next())
+                                              : ledger_.manifest.with_sequence(slowest->committed_to.next());
+        inputs.slowest_file = file.number;
+        inputs.slowest = slowest->name;
+    }
+    return inputs;
+}
+
+bool RetentionThread::is_near_limit(std::uint64_t bytes) const {
+    const auto limit = settings_.retention.bytes;
+    return limit != 0 && inventory_.bytes() + output_.bytes + bytes > limit;
+}
+
+std::uint64_t RetentionThread::old_files_at(WallTime now_us) {
+    constexpr WallTime ahead_us = 60'000'000;
+    if (now_us < old_files_.from_us || now_us >= old_files_.until_us) {
+        const auto count_at = [&](WallTime time) {
+            return count_old_files(ledger_.manifest, settings_.retention.days, time);
+        };
+        const auto count = count_at(now_us);
+        old_files_ = {count, now_us, count_at(now_us + ahead_us) == count ? now_us + ahead_us : now_us};
+    }
+    return old_files_.count;
+}
+
+void RetentionThread::publish(ScanResult result) {
+    for (const auto& line : result.warnings) {
+        if (std::ranges::find(last_scan_.warnings, line) != last_scan_.warnings.end()) continue;
+        // Rate-limit this warning, because a slow reader triggers it for every file.
+        if (line.starts_with(held_back) && Clock::now() < log_held_at_) continue;
+        if (line.starts_with(held_back)) log_held_at_ = Clock::now() + 1min;
+        log_warning("{}", line);
+    }
+    const std::lock_guard lock{mutex_};
+    std::swap(last_scan_, result);
+}
+
+void RetentionThread::make_word_indexes(const std::stop_token& stop) {
+    if (Clock::now() < index_at_) return;
+    index_at_ = Clock::now() + wakeup_interval_max;
+    const auto should_continue = [&] {
+        scan_if_due(stop);
+        make_archives(stop);  // compression frees space, so it must not wait for a long indexing backlog
+        return !stop.stop_requested();
+    };
+    indexer_.add(inventory_.take_unindexed());
+    examine(indexer_.run(inventory_.range().first, should_continue));
+}
+
+void RetentionThread::make_archives(const std::stop_token& stop) {
+    if (settings_.compress == Compress::off || Clock::now() < compress_at_) return;
+    compress_at_ = Clock::now() + wakeup_interval_max / 2;
+    if (inventory_.plain().empty()) return compress_error_.clear();
+    const auto should_continue = [&] {
+        scan_if_due(stop);
+        return !stop.stop_requested() && settings_.compress != Compress::off;
+    };
+    const auto report = compress_rotated(ledger_, backoff_, should_continue, &removed_, &inventory_.plain());
+    examine(FileNumbers{inventory_.plain()});  // pass a copy, because this changes the set
+    compress_error_ = report ? "" : "cannot compress files: " + report.error().message();
+    if (!report) return;
+    for (const auto& [file, error] : report->failed) {
+        // Skip the oldest file's error, because publish() logs it with the other status warnings.
+        const bool is_new = std::exchange(not_compressed_[file], error.message()) != error.message();
+        if (is_new && file != not_compressed_.begin()->first) log_warning("{}", error.message());
+    }
+    for (const auto file : report->archived) log_info("{} has become {}", rotated_name(file), archive_name(file));
+}
+
+}  // namespace anel

@@ -1,0 +1,141 @@
+// A node's maintenance thread. It applies retention, creates archives and their word indexes, and monitors named
+// readers and free space. It never delays acks.
+//
+// Every node runs this thread, so maintenance continues if one node freezes.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "store/retention/change_gate.hpp"
+#include "store/retention/compress.hpp"
+#include "store/retention/disk_space.hpp"
+#include "store/retention/folder_checks.hpp"
+#include "store/retention/inventory.hpp"
+#include "store/retention/output_check.hpp"
+#include "store/retention/prune.hpp"
+#include "store/retention/removed_files.hpp"
+#include "store/retention/word_indexer.hpp"
+
+namespace anel {
+
+class RetentionThread {
+public:
+    /// The results of the last scan, which are at most about a second old.
+    struct ScanResult {
+        OutputSettings settings;
+        DiskSpace disk;
+        std::vector<ReaderName> readers;
+        std::optional<std::chrono::seconds> backup_age;  ///< the time since the last `anel backup --update`, if any
+        std::optional<std::chrono::seconds> upload_age;  ///< the same for the off-site copy
+        std::size_t failed_backups = 0;                  ///< the number of targets whose last update has failed
+        bool is_held_by_backup = false;                  ///< a file is due for deletion, but a backup lacks it
+        bool is_output_changed = false;                  ///< see OutputCheck
+        std::string held;                   ///< describes the reader or oversized file that blocks retention, if any
+        std::vector<std::string> warnings;  ///< each warning includes a suggested fix
+    };
+    /// Returns the node's warnings about the ledger's settings. It is also called from the retention thread.
+    using CheckSettings = std::function<std::vector<std::string>(const OutputSettings&)>;
+
+    RetentionThread(KnownLedger ledger, CheckSettings check_settings);
+
+    // These functions are thread-safe.
+    [[nodiscard]] ScanResult last_scan() const;
+    /// Reports that a message could not be read. The node shows a warning until the message is readable again.
+    void check_again(Sequence damaged) { damaged_ = damaged.value; }
+
+private:
+    using Clock = std::chrono::steady_clock;
+    /// The modification times of the data folder, `.anel` and its subfolders, in nanoseconds.
+    using FolderTimes = std::vector<std::int64_t>;
+    /// The inputs that determine the result of prune().
+    struct PruneInputs {
+        OutputSettings settings;
+        std::set<std::uint64_t> not_compressible;
+        bool has_headroom = false;
+        std::uint64_t old_files = 0;
+        std::uint64_t oldest_file = 0;
+        /// Empty while the output is safely within its limits, because new files and checkpoints do not matter then.
+        FolderTimes times{};
+        /// The size of output.txt, or 0 while the output is safely below the size limit.
+        std::uint64_t output_bytes = 0;
+        std::uint64_t slowest_file = 0;  ///< the rotated file that the slowest reader is reading, or 0
+        std::string slowest{};           ///< the name of the slowest reader
+        friend bool operator==(const PruneInputs&, const PruneInputs&) = default;
+    };
+
+    /// The cached number of expired files, and the time range in which it is valid.
+    struct OldFiles {
+        std::uint64_t count = 0;
+        WallTime from_us = 0;
+        WallTime until_us = 0;
+    };
+
+    void run(const std::stop_token& stop);
+    /// Scans if a scan is due, or if output.txt has grown significantly.
+    void scan_if_due(const std::stop_token& stop);
+    /// Fills in the fields that do not require scanning the output.
+    Result<void> inspect(ScanResult& result);
+    /// Updates the inventory, and continues the background pass over the old files.
+    Result<void> update_inventory();
+    Result<void> update_manifest();
+    /// Updates the inventory for files that may have been compressed or indexed.
+    void examine(const FileNumbers& numbers);
+    Result<PruneReport> scan(ScanResult& result, const std::stop_token& stop);
+    [[nodiscard]] PruneInputs prune_inputs(const ScanResult& result, const PruneOptions& options);
+    /// Whether the total output would exceed the retention limit if output.txt grew by `bytes`.
+    [[nodiscard]] bool is_near_limit(std::uint64_t bytes) const;
+    /// Returns count_old_files() for the manifest. The result is cached, because it is too slow to compute every second.
+    [[nodiscard]] std::uint64_t old_files_at(WallTime now_us);
+    /// Logs new warnings, and publishes the results to other threads.
+    void publish(ScanResult result);
+    /// Periodically compresses eligible files. Retention keeps running in the meantime.
+    void make_archives(const std::stop_token& stop);
+    /// Periodically indexes archives, even if compression is now disabled. Compression keeps running in the meantime.
+    void make_word_indexes(const std::stop_token& stop);
+    /// Sleeps, and returns false if the thread must stop.
+    bool sleep_unless_stopped(std::chrono::milliseconds time, const std::stop_token& stop);
+
+    KnownLedger ledger_;                                 ///< its manifest is updated with the inventory
+    Clock::time_point manifest_read_at_ = Clock::now();  ///< when all of the manifest was last read
+    CheckSettings check_settings_;
+    OutputSettings settings_;  ///< the settings from the last scan, or the defaults if they could not be read
+    FolderChecks checks_{ledger_};
+    Clock::time_point check_at_{};
+    OutputCheck output_check_{ledger_};
+    Clock::time_point check_output_at_ = Clock::now() + std::chrono::seconds{1};
+    std::string output_fault_;                ///< the last result of `output_check_`
+    std::atomic<std::uint64_t> damaged_ = 0;  ///< the sequence number passed to check_again(), or 0
+    Backoff backoff_;
+    Clock::time_point compress_at_{};
+    Clock::time_point index_at_{};
+    std::map<std::uint64_t, std::string> not_compressed_;  ///< compression errors by file number
+    std::string compress_error_;                           ///< set if the last compression run failed entirely
+    RemovedFiles removed_;
+    WordIndexer indexer_{ledger_};
+    FolderTimes times_;  ///< updated by inspect()
+    Inventory inventory_;
+    ChangeGate<std::pair<FolderTimes, bool>> inventory_gate_;
+    Clock::time_point review_at_{};
+    ChangeGate<PruneInputs> prune_gate_;
+    OldFiles old_files_;
+    PruneReport pruned_;  ///< the result of the last prune()
+    FileStatus output_;   ///< the status of output.txt at the last scan
+    Clock::time_point poll_at_{};
+    Clock::duration poll_after_{};
+    Clock::time_point log_held_at_{};
+    mutable std::mutex mutex_;  ///< guards `last_scan_`
+    std::condition_variable_any stopped_;
+    ScanResult last_scan_;
+    std::jthread thread_;  ///< declared last because it uses the other members
+};
+
+}  // namespace anel

@@ -1,0 +1,69 @@
+// Filters messages by client id, payload text and the fields of JSON events.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/reading/matches.hpp"
+#include "common/text/text_scan.hpp"
+#include "store/search/json_fields.hpp"
+#include "store/search/prefilter.hpp"
+#include "store/search/search_text.hpp"
+#include "store/search/word_index.hpp"
+
+namespace anel {
+
+/// A single `--grep` or `--exclude` pattern.
+class TextPattern {
+public:
+    TextPattern(std::string_view text, const FilterOptions& options);
+    [[nodiscard]] bool is_in(const ParsedMessage& message);
+    /// Sets `is_match[i]` for each payload byte `i` that is part of a match.
+    void mark(std::string_view payload, std::vector<bool>& is_match) const;
+
+private:
+    /// Calls `stops(begin, end)` for each match until it returns true.
+    /// @return whether any call returned true
+    bool any_match(std::string_view text, const auto& stops) const;
+    /// One step of the Knuth-Morris-Pratt algorithm: returns how many bytes of the needle match after the byte `next`.
+    [[nodiscard]] std::size_t extended(std::size_t matched, char next) const;
+
+    bool whole_words_;
+    Letters letters_;
+    bool folds_unicode_;
+    Needle needle_;
+    Prefilter prefilter_;
+    std::vector<std::size_t> borders_;  ///< by length: how much of that prefix of the needle is also its proper suffix
+};
+
+/// Not thread-safe. Give each thread its own instance.
+class MessageFilter {
+public:
+    explicit MessageFilter(FilterOptions options);
+    [[nodiscard]] bool passes_all() const { return options_.passes_all(); }
+    [[nodiscard]] const FilterOptions& options() const { return options_; }
+    [[nodiscard]] bool passes(const ParsedMessage& message);
+    /// Finds the lines that may pass, which is much faster than parsing them all.
+    [[nodiscard]] Prefilter& prefilter() { return prefilter_; }
+    /// Returns a flag for each payload byte that shows whether it is part of a match.
+    [[nodiscard]] std::vector<bool> matches_in(std::string_view payload) const;
+    /// Returns a query for the word index, listing the words and client ids that a message needs in order to match.
+    [[nodiscard]] WordQuery query() const;
+
+private:
+    [[nodiscard]] bool has_client(const ParsedMessage& message);
+    [[nodiscard]] bool meets_conditions(const ParsedMessage& message);
+
+    FilterOptions options_;
+    std::vector<TextPattern> texts_;
+    std::vector<TextPattern> excluded_;
+    JsonFields fields_;  ///< in the order of the conditions
+    std::string value_;
+    Prefilter prefilter_;
+    std::optional<std::string> last_id_;  ///< cached, because consecutive messages usually share a client
+    bool last_passed_ = false;
+};
+
+}  // namespace anel

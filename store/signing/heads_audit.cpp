@@ -1,0 +1,359 @@
+#include "store/signing/heads_audit.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <format>
+#include <functional>
+
+#include "common/files/io/env.hpp"
+#include "common/files/io/retry.hpp"
+#include "common/text/plural.hpp"
+#include "common/text/utc_time.hpp"
+#include "store/read/folder_reader.hpp"
+#include "store/read/repair_hint.hpp"
+#include "store/signing/audited_heads.hpp"
+#include "store/signing/erasure_audit.hpp"
+#include "store/signing/heads_folder.hpp"
+#include "store/signing/stray_text.hpp"
+
+namespace anel::signing {
+namespace {
+
+/// Verifies the messages in a single pass, from one head to the next.
+class HeadsAuditor {
+public:
+    HeadsAuditor(FolderReader& reader, const Bounds& bounds, HeadsReport& report, const Progress& progress)
+        : reader_{reader}, bounds_{bounds}, report_{report}, progress_{progress} {}
+
+    void run(const std::vector<HeadFile>& heads) {
+        judge_all(heads);
+        erasures_.add_to(report_);
+    }
+
+private:
+    void judge_all(const std::vector<HeadFile>& heads) {
+        const Sequence first = newest().origin.first;
+        judged_ = {std::max(first, bounds_.oldest).value - 1};
+        report_unsigned_ranges();
+        if (judged_ < first) tree_.emplace();
+        text_begin_ = reader_.output().begin().value_or(0);
+        if (bounds_.oldest >= first && bounds_.unnumbered_bytes == 0) accounted_ = text_begin_;
+        for (const auto& file : heads) {
+            if (file.head.last() > bounds_.end) return report_cut();
+            if (file.head.last() >= judged_) judge(file);
+            else if (!is_signers_own(file.path)) report_.unchecked.push_back(file.path.string());
+        }
+        if (!accounted_ || judged_ != bounds_.end) return;
+        const std::uint64_t text_end = reader_.output().size().value_or(0);
+        if (!is_filler(*accounted_, text_end).value_or(false)) report_.bytes_after = text_end - *accounted_;
+    }
+
+    [[nodiscard]] const Head& newest() const { return *report_.newest; }
+
+    void report_unsigned_ranges() {
+        const auto name = [&](std::uint64_t first, std::uint64_t last, const char* why) {
+            if (first <= last) report_.unvouched.push_back({{first}, {last}, why});
+        };
+        name(1, bounds_.oldest.value - 1, "removed from the folder");
+        name(bounds_.oldest.value, std::min(newest().origin.first.value - 1, bounds_.end.value), "older than the tree");
+        name(std::max(newest().last().next(), bounds_.oldest).value, bounds_.end.value, "newer than the newest head");
+    }
+
+    void report_cut() {
+        report_.differing.push_back(
+            {std::min(judged_, bounds_.end).next(), newest().last(),
+             std::format("truncated: the ledger ends at sequence {}, but is signed up to {}{}{}", bounds_.end.value,
+                         newest().last().value,
+                         bounds_.is_replica ? "; this is one machine's copy, and others may have more" : "",
+                         other_ledger_hint())});
+    }
+
+    [[nodiscard]] const char* other_ledger_hint() const {
+        return are_related(bounds_.ledger, newest().origin.ledger) ? "" : "; the heads were made for another ledger";
+    }
+
+    /// Verifies the messages between the previous head and this one.
+    void judge(const HeadFile& file) {
+        const SequenceRange range{judged_.next(), file.head.last()};
+        const bool has_messages = range.first <= range.last;
+        if (const auto checked = has_messages ? check(file.head) : ReadResult<void>{}; !checked) {
+            auto why = checked.error().text;
+            if (why.ends_with(repair_hint)) why.resize(why.size() - repair_hint.size());
+            report_.differing.push_back({range.first, range.last, why, checked.error().fault == ReadFault::unreadable});
+            tree_.reset();
+            accounted_.reset();
+        } else if (has_messages && !report_.vouched.empty() && report_.vouched.back().last == judged_) {
+            report_.vouched.back().last = range.last;
+        } else if (has_messages) {
+            report_.vouched.push_back(range);
+        }
+        judged_ = range.last;
+        if (!tree_) tree_ = read_tree(file.path, file.head);
+    }
+
+    ReadResult<void> check(const Head& head) {
+        if (!tree_) {
+            return read_failure(ReadFault::unreadable, needs_frontier_text(judged_));
+        }
+        constexpr std::uint64_t usual_message_bytes = 128;
+        constexpr std::uint64_t chunk_messages = 2048;
+        for (Sequence at = judged_; at < head.last();) {
+            progress_("hashing", at.value - (bounds_.oldest.value - 1), bounds_.end.value - (bounds_.oldest.value - 1));
+            const auto bytes = usual_message_bytes * std::min(chunk_messages, head.last().value - at.value);
+            const auto batch = ANEL_TRY(read_after(at, bytes));
+            if (batch.rounds.empty() || batch.rounds.front().first != at.next()) return differs("cannot be read");
+            at = ANEL_TRY(take(batch, head.last()));
+        }
+        if (tree_->root() == head.root) return {};
+        return differs(std::format("a message was changed, removed or inserted{}", other_ledger_hint()));
+    }
+
+    /// Fails with `unreadable` if the reader could not get at the text, which says nothing about the text itself.
+    ReadResult<ReadBatch> read_after(Sequence at, std::size_t bytes) {
+        auto batch = reader_.read({.sequence = at}, bytes);
+        if (batch || batch.error().fault != ReadFault::damaged) return batch;
+        const auto entry = reader_.round_of(at.next()).value_or(std::nullopt);
+        const auto& file = reader_.manifest().with_sequence(at.next());
+        const bool is_corrupt =
+            entry && reader_.output().archive_of(file) &&
+            bytes_at(entry->output_offset, entry->text_bytes).value_or("").size() < entry->text_bytes;
+        if (!entry || is_corrupt || !reader_.output().size_of(file)) batch.error().fault = ReadFault::unreadable;
+        return batch;
+    }
+
+    /// Adds the messages of a batch to the tree, up to `last`.
+    /// @return the last sequence added
+    ReadResult<Sequence> take(const ReadBatch& batch, Sequence last) {
+        const auto& front = batch.rounds.front();
+        const auto entry = ANEL_TRY(reader_.round_of(front.first));
+        if (!entry) return differs("cannot be read");
+        text_.clear();
+        Sequence taken;
+        for (const auto& whole : batch.rounds) {
+            if (whole.first > last) break;
+            const auto round = whole.front(last.value - whole.first.value + 1);
+            ANEL_TRY(add_leaves(round));
+            text_ += round.text;
+            taken = round.last();
+        }
+        ANEL_TRY(account_for(entry->output_end() - front.text.size(), front.first));
+        return taken;
+    }
+
+    /// Adds the round's messages to the tree. Also checks that the round number and time in each `jsonl` line match the
+    /// values that readers use, which come from unsigned files in `.anel`.
+    ReadResult<void> add_leaves(const RoundText& round) {
+        const bool is_jsonl = round.text.starts_with('{');
+        report_.has_unsigned_times = report_.has_unsigned_times || !is_jsonl;
+        const auto time = is_jsonl ? utc_text(round.wall_us) : "";
+        const auto stamp = is_jsonl ? std::format(R"("round":{},"time":"{}")", round.round.value, time) : "";
+        bool agrees = true;
+        ANEL_TRY(for_each_message(
+            round,
+            [&](const ParsedMessage& message) {
+                tree_->add(leaf_hash(message.text));
+                agrees = agrees && message.text.substr(message.text.find(',') + 1).starts_with(stamp);
+                erasures_.take(message);
+            },
+            Erased::keep));
+        if (agrees) return {};
+        return differs(std::format(
+            "the ledger places sequence {} in round {} at {}, but its line in the output has a different round or time",
+            round.first.value, round.round.value, time));
+    }
+
+    /// Checks that the output files contain `text_` at this offset, and that any gap after the previous message is
+    /// blank. FolderReader relies on the index and the journal. Without this check, an attacker could edit those so
+    /// that FolderReader returns the signed messages while `cat` shows different text.
+    ReadResult<void> account_for(std::uint64_t offset, Sequence first) {
+        if (!accounted_ && first == bounds_.oldest) report_.bytes_before = offset - std::min(offset, text_begin_);
+        const std::uint64_t at = accounted_.value_or(offset);
+        if (at > offset || !ANEL_TRY(is_filler(at, offset))) {
+            return differs(
+                std::format("the output has unsigned text before sequence {}, at or after byte {}", first.value, at));
+        }
+        if (ANEL_TRY(bytes_at(offset, text_.size())) != text_) {
+            return differs("these messages are in the journal, but their text in the output is different or missing");
+        }
+        accounted_ = offset + text_.size();
+        return {};
+    }
+
+    /// Whether the output is blank between these offsets. Recovery from a power loss can leave lines of spaces.
+    Result<bool> is_filler(std::uint64_t begin, std::uint64_t end) {
+        constexpr std::uint64_t gap_chunk_bytes = 64 * 1024;
+        while (begin < end) {
+            const auto gap = ANEL_TRY(bytes_at(begin, std::min(gap_chunk_bytes, end - begin)));
+            if (gap.empty() || gap.find_first_not_of(" \n") != gap.npos) return false;
+            begin += gap.size();
+            if (begin == end) return gap.back() == '\n';
+        }
+        return true;
+    }
+
+    /// The returned view is valid until the next call.
+    Result<std::string_view> bytes_at(std::uint64_t offset, std::size_t count) {
+        bytes_.resize(count);
+        const auto got = ANEL_TRY(reader_.output().read(bytes_, offset));
+        return as_text(bytes_).substr(0, got);
+    }
+
+    static std::unexpected<ReadError> differs(std::string why) {
+        return read_failure(ReadFault::damaged, std::move(why));
+    }
+
+    FolderReader& reader_;
+    const Bounds& bounds_;
+    HeadsReport& report_;
+    const Progress& progress_;
+    Sequence judged_;                         ///< the report covers all messages up to this one
+    std::optional<Tree> tree_;                ///< the signed tree up to `judged_`, if known
+    std::optional<std::uint64_t> accounted_;  ///< the output offset after message `judged_`, if known
+    std::uint64_t text_begin_ = 0;            ///< the offset of the oldest file
+    ErasureAudit erasures_;
+    std::string text_;
+    Bytes bytes_;
+};
+
+std::string unrecorded_text(const HeadsReport& report) {
+    const auto text = "erased without a signed record: " + report.unrecorded.text();
+    if (report.allows_unrecorded) return text;
+    return text + (report.is_of_excerpt
+                       ? ". If the record comes after this excerpt, check it there, and add --allow-erased"
+                       : ". After a recent erasure, let anel sign catch up");
+}
+
+/// Waits up to two seconds for a replica to reach `last`, because the signer may have read from another machine.
+ReadResult<Bounds> bounds_up_to(FolderReader& reader, Sequence last) {
+    auto bounds = reader.find({});
+    for (int refresh = 0; refresh < 20 && bounds && bounds->is_replica && bounds->end < last; ++refresh) {
+        env().sleep(std::chrono::milliseconds{100});
+        bounds = reader.find({});
+    }
+    return bounds;
+}
+
+/// @param of_heads  the report from read_heads()
+ReadResult<HeadsReport> audit_messages(FolderReader& reader, const std::vector<HeadFile>& heads,
+                                       const HeadsReport& of_heads, const Progress& progress) {
+    auto bounds = ANEL_TRY(bounds_up_to(reader, heads.back().head.last()));
+    HeadsReport report;
+    // After too many restarts, the last report stands.
+    static_cast<void>(retry_on_race([&]() -> Result<void> {
+        report = of_heads;
+        HeadsAuditor{reader, bounds, report, progress}.run(heads);
+        if (report.differing.empty()) return {};
+        const auto now = reader.find({});
+        if (!now || now->oldest <= std::max(bounds.oldest, report.differing.front().first)) return {};
+        bounds = *now;
+        return try_again("retention deleted a file before the audit reached it");
+    }));
+    return report;
+}
+
+}  // namespace
+
+std::string SequenceRange::text() const {
+    const auto range = sequences_text(first, last);
+    if (why.starts_with(range + " ")) return why;  // the reader's error already includes the range
+    return why.empty() ? range : range + ": " + why;
+}
+
+std::optional<std::string> HeadsReport::difference() const {
+    if (!refused.empty()) return refused.front();
+    const auto changed = std::ranges::find(differing, false, &SequenceRange::is_unknown);
+    if (changed != differing.end()) return changed->text();
+    if (!strays.empty()) return strays.front();
+    if (!unreadable.empty()) return unreadable.front();
+    if (!differing.empty()) return differing.front().text();
+    if (!allows_unrecorded && !unrecorded.empty()) return unrecorded_text(*this);
+    if (is_of_excerpt && !unchecked.empty()) return unchecked.front();
+    if (vouched.empty()) return "the folder has none of the messages that these heads cover";
+    return std::nullopt;
+}
+
+bool HeadsReport::is_inconclusive() const {
+    return difference() && refused.empty() && strays.empty() &&
+           (allows_unrecorded || unrecorded.empty() || !differing.empty()) &&
+           std::ranges::all_of(differing, &SequenceRange::is_unknown);
+}
+
+std::string needs_frontier_text(Sequence last) {
+    return std::format("cannot be checked without {:020}{} and its {}; restore these files", last.value, head_extension,
+                       frontier_extension);
+}
+
+Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::filesystem::path& heads,
+                                const PublicKey& key, const Progress& progress) {
+    HeadsReport of_heads;
+    // Read the heads before opening the ledger. Otherwise, a new head could include messages that we have not seen.
+    const auto files = ANEL_TRY(read_heads(heads, &key, of_heads));
+    if (files.empty()) return of_heads;
+    FolderReader reader{folder};
+    auto report = audit_messages(reader, files, of_heads, progress);
+    if (!report) {
+        const bool has_no_ledger = report.error().fault == ReadFault::no_ledger;
+        of_heads.differing.push_back(
+            {of_heads.newest->origin.first, of_heads.newest->last(),
+             std::format("cannot be checked: {}{}", report.error().text,
+                         has_no_ledger
+                             ? "; an audit needs the whole folder, with .anel, or an excerpt from anel export --heads"
+                             : ""),
+             true});
+        return of_heads;
+    }
+    const auto strays = find_stray_text(folder, reader);
+    report->strays = strays ? *strays : std::vector<std::string>{strays.error().text};
+    if (const auto round = strays ? ANEL_TRY(reader.first_round_out_of_order()) : std::nullopt) {
+        report->strays.push_back(std::format(
+            "round {} is out of order in .anel, so a search by time may skip signed messages", round->value));
+    }
+    return std::move(*report);
+}
+
+std::vector<std::string> describe(const HeadsReport& report) {
+    constexpr std::size_t lines_max = 20;
+    std::vector<std::string> lines;
+    const auto list = [&](const char* label, const auto& all, const auto& text_of) {
+        for (std::size_t at = 0; at < std::min(all.size(), lines_max); ++at) {
+            lines.push_back(std::format("{}: {}", label, std::invoke(text_of, all[at])));
+        }
+        if (all.size() > lines_max) lines.push_back(std::format("{}: {} more", label, all.size() - lines_max));
+    };
+    if (report.newest) {
+        lines.push_back(std::format("heads: {} for tree {}, signed up to sequence {}", report.heads,
+                                    report.newest->origin.text(), report.newest->last().value));
+    }
+    list("as signed", report.vouched, &SequenceRange::text);
+    list("not verified", report.unvouched, &SequenceRange::text);
+    list("erased", report.erasures, [](const RecordedErasure& one) {
+        return std::format("{}, as recorded in sequence {}", one.sequences.text(), one.record.value);
+    });
+    if (!report.unrecorded.empty())
+        lines.push_back((report.allows_unrecorded ? "not verified: " : "NOT AS SIGNED: ") + unrecorded_text(report));
+    if (report.bytes_before > 0) {
+        lines.push_back(
+            std::format("not verified: {} of text before the first message", plural(report.bytes_before, "byte")));
+    }
+    if (report.bytes_after > 0) {
+        lines.push_back(std::format("not verified: {} of text after sequence {}", plural(report.bytes_after, "byte"),
+                                    report.newest->last().value));
+    }
+    if (report.has_unsigned_times) {
+        lines.emplace_back(
+            "not verified: the times used by --since and exports, because the classic format does not store them");
+    }
+    list(report.is_of_excerpt ? inconclusive_label : "not checked, because its messages were deleted", report.unchecked,
+         std::identity{});
+    std::vector<SequenceRange> unknown;
+    std::vector<SequenceRange> changed;
+    for (const auto& range : report.differing) (range.is_unknown ? unknown : changed).push_back(range);
+    list(inconclusive_label, report.unreadable, std::identity{});
+    list(inconclusive_label, unknown, &SequenceRange::text);
+    list("NOT AS SIGNED", changed, &SequenceRange::text);
+    list("NOT AS SIGNED", report.strays, std::identity{});
+    list("BAD HEAD", report.refused, std::identity{});
+    return lines;
+}
+
+}  // namespace anel::signing

@@ -1,0 +1,58 @@
+// An inclusion proof for one message, as specified by c2sp.org/tlog-proof. The `extra` field contains the message.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "store/signing/head_list.hpp"
+
+namespace anel::signing {
+
+struct Proof {
+    std::string leaf;         ///< the message as it appears in the output
+    std::uint64_t index = 0;  ///< the zero-based leaf index
+    std::vector<Hash> path;
+    Head head;
+
+    [[nodiscard]] Sequence sequence() const { return {head.origin.first.value + index}; }
+    /// Whether hashing the message along the audit path produces the head's root hash.
+    [[nodiscard]] bool holds() const;
+    [[nodiscard]] std::string text() const;
+};
+
+/// Parses and verifies a proof. Fails with `malformed` if the text is not a proof, or its signature or path is invalid.
+/// @param verified  a head whose signature need not be checked again
+Result<Proof> open_proof(std::string_view text, const PublicKey& key, const Head* verified = nullptr);
+/// Consumes the first of several concatenated proofs.
+[[nodiscard]] std::string_view take_proof_text(std::string_view& proofs);
+
+/// Builds the inclusion proof for one message. This requires hashing the messages around it, from the permanent head
+/// before it to the one after it. If the proof is for a much later head, each further level of the tree needs at most
+/// the messages between two permanent heads, because their frontiers stand in for all others.
+class Prover {
+public:
+    /// @param head  must cover the message
+    Prover(HeadList heads, const Head& head, Sequence wanted);
+
+    struct Range {
+        Sequence first;
+        Sequence last;
+    };
+    /// Returns the messages that the caller must pass to take() next, in order. Returns nullopt if no more are needed,
+    /// or if the caller did not supply the whole previous range. This reads from the heads folder.
+    [[nodiscard]] std::optional<Range> next_range();
+    /// Fails with `damaged` if the round cannot be parsed.
+    ReadResult<void> take(const RoundText& round);
+    /// Fails with `damaged` if the supplied messages differ from the signed ones.
+    ReadResult<Proof> finish();
+
+private:
+    Proof proof_;
+    HeadList heads_;
+    PathFinder finder_;
+    Sequence first_;           ///< the first message that is needed
+    std::uint64_t asked_ = 0;  ///< the size of the tree at the end of the last range
+};
+
+}  // namespace anel::signing

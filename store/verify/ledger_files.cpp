@@ -1,0 +1,49 @@
+#include "store/verify/ledger_files.hpp"
+
+#include "ring/ledger/check_start.hpp"
+#include "ring/ledger/last_backup.hpp"
+#include "ring/ledger/markers.hpp"
+#include "ring/ledger/output_settings.hpp"
+#include "store/keys/shared_key_files.hpp"
+#include "store/read/erased_list.hpp"
+#include "store/read/reader_names.hpp"
+#include "store/verify/backup_contents.hpp"
+
+namespace anel {
+namespace {
+
+/// Preserves the times of the last backup and upload, so that their alerts still fire after a restore or adoption. The
+/// operator needs that reminder, because the new ledger requires a new backup.
+Result<void> copy_backup_time(const Folders& from, const Folders& to) {
+    auto time = read_backup_time(from, last_backup_file);
+    const auto uploaded = read_backup_time(from, last_upload_file);
+    if (const auto updated = from.anel.times_of(verified_marker))
+        time = std::chrono::sys_seconds{std::chrono::seconds{updated->modified_ns / 1'000'000'000}};
+    if (uploaded) ANEL_TRY(write_backup_time(to, last_upload_file, *uploaded));
+    return time ? write_backup_time(to, last_backup_file, *time) : Result<void>{};
+}
+
+}  // namespace
+
+Result<bool> may_be_of_replica(const Folders& folders) {
+    const auto contents = ANEL_TRY(read_contents(folders));
+    return contents ? contents->is_of_replica : is_replica(folders);
+}
+
+Result<void> copy_side_files(const Folders& from, const Folders& to, CopyPurpose purpose, Sequence end) {
+    ANEL_TRY(copy_settings(from, to));
+    ANEL_TRY(copy_erased(from, to, end));
+    ANEL_TRY(copy_backup_time(from, to));
+    // The keys must be copied, because a ring that has no keys accepts any client.
+    ANEL_TRY(copy_keys(from, to));
+    if (purpose != CopyPurpose::adoption) ANEL_TRY(copy_shared_keys(from, to));
+    // Omit named readers from a replica's backup. It will be restored on another machine, where their cursors would
+    // never advance.
+    if (purpose != CopyPurpose::backup || !ANEL_TRY(is_replica(from))) {
+        ANEL_TRY(copy_readers(from, to, end, purpose == CopyPurpose::take_over));
+    }
+    if (purpose == CopyPurpose::adoption) return distrust_unverified(from, to, end);
+    return purpose == CopyPurpose::take_over ? copy_markers(from, to) : Result<void>{};
+}
+
+}  // namespace anel
