@@ -1,9 +1,9 @@
 # The client library; it depends only on common.
 add_library(anel_client STATIC
-  src/client.cpp src/dealer.cpp src/error.cpp src/feed_source.cpp src/greeting.cpp src/key.cpp src/links.cpp
-  src/loopback_source.cpp src/options.cpp src/producer.cpp src/producer_state.cpp src/reader.cpp src/resolver.cpp src/shell.cpp
+  src/client.cpp src/dealer.cpp src/error.cpp src/feed_source.cpp src/key.cpp src/links.cpp
+  src/loopback_source.cpp src/options.cpp src/producer.cpp src/producer_state.cpp src/reader.cpp src/shell.cpp
   src/session/asker.cpp src/session/batch.cpp src/session/dialer.cpp src/session/holder_redirect.cpp src/session/session.cpp
-  src/session/session_keyed.cpp src/session/session_link.cpp src/session/session_replies.cpp)
+  src/session/session_link.cpp src/session/session_replies.cpp)
 target_include_directories(anel_client PUBLIC include)
 target_link_libraries(anel_client PUBLIC anel_common Threads::Threads PRIVATE PkgConfig::zmq msgpack::cxx)
 

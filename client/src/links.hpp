@@ -1,20 +1,39 @@
 // The sockets of a client or reader. This class only executes actions; the Dialer makes the decisions.
 #pragma once
 
+#include <zmq.hpp>
+
 #include <chrono>
+#include <future>
 #include <map>
 #include <optional>
 #include <string>
 
-#include <zmq.hpp>
-
 #include "client/src/dealer.hpp"
 #include "client/src/node_directory.hpp"
-#include "client/src/resolver.hpp"
 #include "client/src/session/events.hpp"
 #include "common/base/descriptor.hpp"
+#include "common/base/instant.hpp"
+#include "common/base/result.hpp"
 
 namespace anel::client {
+
+// Resolves each host name on a separate thread, because an unreachable name server can block for seconds.
+
+/// Resolves the name again for each connection, because a recreated container keeps its name but gets a new address.
+class Resolver {
+public:
+    /// Like resolve_host(), but returns nullopt instead of blocking; call again shortly. Each result is returned only
+    /// once, so the next connection triggers a new lookup.
+    [[nodiscard]] std::optional<Result<std::string>> resolve(const std::string& host);
+
+private:
+    struct Answer {
+        Result<std::string> numeric_host;
+        Instant arrived_at;
+    };
+    std::map<std::string, std::future<Answer>> lookups_;  ///< by host; destroying one does not wait for its thread
+};
 
 class Links {
 public:

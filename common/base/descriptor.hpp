@@ -1,6 +1,7 @@
 // An RAII wrapper for a file descriptor.
 #pragma once
 
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <utility>
@@ -27,5 +28,15 @@ public:
 private:
     int fd_ = -1;
 };
+
+// Raises the open file limit for commands that keep many files open.
+
+/// Raises the soft limit on open files, which is usually only 1024, to the hard limit.
+inline void raise_descriptor_limit() {
+    rlimit limit{};
+    if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+    limit.rlim_cur = limit.rlim_max;
+    ::setrlimit(RLIMIT_NOFILE, &limit);
+}
 
 }  // namespace anel

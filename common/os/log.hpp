@@ -2,12 +2,16 @@
 // timestamps, it starts with the priority instead (sd-daemon(3)).
 #pragma once
 
+#include <chrono>
+#include <cstdint>
 #include <format>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "anel/ids.hpp"
 #include "common/base/exit_status.hpp"
+#include "common/base/instant.hpp"
 
 namespace anel {
 
@@ -16,7 +20,7 @@ enum class LogLevel { debug, info, warning, error };
 [[nodiscard]] bool is_logged(LogLevel level);
 
 /// Formats and writes one line, unless its level is disabled. Thread-safe. If standard error is not being read, lines
-/// are queued, and are dropped once the queue is full (log_writer.hpp).
+/// are queued, and are dropped once the queue is full.
 void write_log(LogLevel level, std::string_view format, std::format_args arguments);
 
 template <class... Args>
@@ -52,5 +56,27 @@ void finish_log(const std::string& last_line = {});
 
 /// Prints why the node is exiting, and returns the exit code. Works without start_log().
 int report_exit(const ExitStatus& status);
+
+// Rate-limits a log message to one line every few seconds.
+
+class LogLimit {
+public:
+    /// Returns the number of lines suppressed since the last one was logged, or nullopt if this line must be suppressed
+    /// too.
+    [[nodiscard]] std::optional<std::uint64_t> may_log(Instant now) {
+        if (logged_at_ && now - *logged_at_ < interval) {
+            ++held_back_;
+            return std::nullopt;
+        }
+        logged_at_ = now;
+        return std::exchange(held_back_, 0);
+    }
+
+private:
+    static constexpr std::chrono::seconds interval{5};
+
+    std::optional<Instant> logged_at_;
+    std::uint64_t held_back_ = 0;
+};
 
 }  // namespace anel

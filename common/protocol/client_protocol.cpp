@@ -6,8 +6,8 @@
 
 #include "common/base/assert.hpp"
 #include "common/base/try.hpp"
+#include "common/protocol/msgpack/field_reader.hpp"
 #include "common/protocol/msgpack/msgpack_writer.hpp"
-#include "common/protocol/msgpack/read_fields.hpp"
 #include "common/protocol/wrong_port.hpp"
 
 namespace anel {

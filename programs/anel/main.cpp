@@ -3,7 +3,7 @@
 #include "common/base/print_error.hpp"
 #include "programs/anel/command_line.hpp"
 #include "programs/anel/commands.hpp"
-#include "programs/shared/settings/variables.hpp"
+#include "programs/shared/settings/settings.hpp"
 
 namespace anel::command {
 namespace {

@@ -15,8 +15,8 @@
 #include "programs/anel/support/read_exit_code.hpp"
 #include "programs/shared/cli/console.hpp"
 #include "programs/shared/cli/print_json.hpp"
-#include "store/signing/consistency.hpp"
 #include "store/signing/heads_folder.hpp"
+#include "store/signing/proof.hpp"
 
 namespace anel::command {
 namespace {

@@ -2,27 +2,121 @@
 // client keys, cursor checks, reports, a graceful stop, and a pause while its disk does not work.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
+#include <filesystem>
 #include <functional>
+#include <future>
+#include <memory>
+#include <mutex>
 #include <optional>
 #include <set>
+#include <utility>
+#include <variant>
+#include <vector>
 
 #include "common/base/exit_status.hpp"
+#include "common/os/worker.hpp"
 #include "programs/aneld/backend.hpp"
-#include "programs/aneld/cursor_checks.hpp"
-#include "programs/aneld/disk_watchdog.hpp"
+#include "programs/aneld/disk_watch.hpp"
 #include "programs/aneld/heap.hpp"
-#include "programs/aneld/hop_delay.hpp"
 #include "programs/aneld/monitoring/observer.hpp"
 #include "programs/aneld/monitoring/report.hpp"
 #include "programs/aneld/monitoring/report_text.hpp"
 #include "programs/aneld/progress_watch.hpp"
 #include "programs/aneld/signals.hpp"
 #include "programs/aneld/space_check.hpp"
+#include "ring/core/config.hpp"
+#include "ring/core/io.hpp"
 #include "ring/driver/driver.hpp"
+#include "ring/driver/ledger_queue.hpp"
+#include "ring/transport/mailbox.hpp"
 #include "ring/transport/ring_network.hpp"
+#include "store/read/folder_reader.hpp"
 
 namespace anel {
+
+// When a client resumes a session, its hello contains a cursor: the ledger position of its last acknowledged message.
+// The hello is passed to the core only if the ledger still contains that position (docs/internals/design.md, promise S7).
+//
+// For example, client "tea" receives an ack for sequence 50. Then a snapshot that ends at sequence 30 is restored, and
+// other clients write 31 to 60. The round that contains sequence 50 now has a different hash, so the next hello from
+// "tea" is rejected with `other_history`.
+
+/// Reads the folder on a separate thread, so that connecting clients do not delay the token.
+class CursorChecks {
+public:
+    /// Either the hello to pass to the core, or the rejection to send.
+    using Verdict = std::variant<ClientArrived, ReplyClient>;
+
+    /// @param remote  used to check whether a replica is up to date; null if the folder is not a replica
+    CursorChecks(std::filesystem::path folder, LedgerId ledger, LedgerQueue* remote);
+
+    /// Returns true if the request is a hello whose cursor needs checking. The verdict is then delivered later.
+    [[nodiscard]] bool takes(const ClientArrived& arrived);
+    [[nodiscard]] Mailbox<Verdict>& verdicts() { return verdicts_; }
+
+private:
+    struct Shown {
+        ClientArrived arrived;
+        HelloRequest hello;
+    };
+    void judge_waiting();
+    void judge(FolderReader& reader, std::vector<Shown> hellos);
+    /// Waits until the replica contains every round decided so far. Returns false on timeout.
+    [[nodiscard]] bool catch_up(FolderReader& reader);
+
+    std::filesystem::path folder_;
+    LedgerId ledger_;
+    LedgerQueue* remote_;
+    /// Keeps the promise alive, so that the future times out instead of throwing if the ledger drops the request.
+    std::shared_ptr<std::promise<Round>> asked_;
+    std::future<Round> last_round_;  ///< valid while a query to the remote ledger is pending
+    Mailbox<Verdict> verdicts_;
+    std::mutex mutex_;  ///< guards `waiting_`
+    std::vector<Shown> waiting_;
+    std::optional<FolderReader> reader_;
+    Worker worker_{"anel-cursors", [this] { reader_.reset(); }};
+};
+
+// The `hop_delay_ms` setting, which slows the token down so that people can watch it. To the core, it is a slow link.
+
+/// Delays only tokens that carry messages, so view changes are as quick as ever. A hello or a result is quick too, unless
+/// it must wait for such a token or share it.
+class HopDelay {
+public:
+    explicit HopDelay(Duration delay) : delay_{delay} {}
+
+    /// Returns `config` with enough time for a delayed hop to be acked.
+    [[nodiscard]] NodeConfig allowed_in(NodeConfig config) const {
+        config.timing.silence = std::max(config.timing.silence, config.timing.token_timeout) + delay_;
+        return config;
+    }
+
+    /// Returns true if the caller must not send this now.
+    [[nodiscard]] bool holds_back(const SendLink& send, Instant now) {
+        const auto* token = std::get_if<Token>(&send.message);
+        if (delay_ == Duration::zero() || token == nullptr || !token->open) return false;
+        if (std::ranges::none_of(token->open->bids, [](const Bid& bid) { return bid.earliest.has_value(); }))
+            return false;
+        waiting_ = send;
+        since_ = now;
+        return true;
+    }
+    [[nodiscard]] std::optional<Instant> due() const {
+        return waiting_ ? std::optional{since_ + delay_} : std::nullopt;
+    }
+    /// Returns the waiting token once it is due.
+    [[nodiscard]] std::optional<SendLink> take(Instant now) {
+        return now >= since_ + delay_ ? std::exchange(waiting_, std::nullopt) : std::nullopt;
+    }
+    void turn_off() { delay_ = {}; }
+
+private:
+    Duration delay_;
+    std::optional<SendLink> waiting_;
+    Instant since_;
+};
 
 /// A pseudo exit code that restarts the node within the same process.
 inline constexpr int exit_code_restart = -1;

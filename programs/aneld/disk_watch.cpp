@@ -2,6 +2,10 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdlib>
+
+#include "common/os/log.hpp"
+#include "common/os/periodic_thread.hpp"
 
 namespace anel {
 
@@ -37,6 +41,23 @@ bool DiskWatch::poll_is_hung() {
         if (!one.hung_at && polls_ > std::max(one.begun, one.is_sync ? last_sync_ : 0) + limit) one.hung_at = polls_;
     }
     return std::ranges::any_of(running_, [](const Operation& one) { return one.hung_at.has_value(); });
+}
+
+DiskWatchdog::DiskWatchdog()
+    : thread_{periodic_thread("anel-watchdog", std::chrono::seconds{1}, std::chrono::seconds{1},
+                              [this](const std::stop_token&) { poll(); })} {}
+
+void DiskWatchdog::exit_if_hung(const ExitStatus& status) {
+    const std::lock_guard lock{mutex_};
+    exit_ = status;
+}
+
+void DiskWatchdog::poll() {
+    const std::lock_guard lock{mutex_};
+    is_hung_ = watch_.poll_is_hung();
+    if (!is_hung_ || !exit_) return;
+    log_warning("exiting without waiting for the hung disk; this folder will catch up when the node runs again");
+    std::_Exit(report_exit(*exit_));
 }
 
 }  // namespace anel

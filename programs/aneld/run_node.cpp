@@ -29,7 +29,7 @@
 #include "programs/shared/settings/memory.hpp"
 #include "programs/shared/settings/own_address.hpp"
 #include "ring/core/version.hpp"
-#include "ring/transport/route.hpp"
+#include "ring/transport/own_host.hpp"
 #include "store/keys/key_files.hpp"
 #include "store/read/folder_reader.hpp"
 

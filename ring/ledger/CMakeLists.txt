@@ -3,8 +3,6 @@
 add_library(ring_ledger STATIC
   output/archive.cpp
   output/discarded_text.cpp
-  output/output_rotated.cpp
-  output/output_next_file.cpp
   output/output_reader.cpp
   output/output_writer.cpp
   output/manifest_file.cpp
@@ -16,7 +14,6 @@ add_library(ring_ledger STATIC
   journal/segment.cpp
   journal/spares.cpp
   journal/sync_thread.cpp
-  check_contains.cpp
   check_start.cpp
   checkpoint_thread.cpp
   durable_rounds.cpp
@@ -26,7 +23,6 @@ add_library(ring_ledger STATIC
   last_block.cpp
   ledger_file.cpp
   markers.cpp
-  newest_segment.cpp
   grant.cpp
   output_recovery.cpp
   register_files.cpp
@@ -36,6 +32,6 @@ add_library(ring_ledger STATIC
   read.cpp
   record.cpp
   snapshot.cpp
-  snapshot_files.cpp)
+ )
 target_link_libraries(ring_ledger PRIVATE PkgConfig::xxhash PkgConfig::zstd)
 target_link_libraries(ring_ledger PUBLIC common_system)

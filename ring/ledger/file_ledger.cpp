@@ -1,15 +1,22 @@
 #include "ring/ledger/file_ledger.hpp"
 
+#include <fcntl.h>
+
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <cstring>
 #include <format>
+#include <limits>
 
 #include "common/base/assert.hpp"
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/io/fail_points.hpp"
+#include "common/files/io/retry.hpp"
+#include "common/files/io/system_calls.hpp"
 #include "common/text/plural.hpp"
 #include "ring/ledger/journal/spares.hpp"
+#include "ring/ledger/output/manifest_file.hpp"
 
 namespace anel {
 namespace {
@@ -231,6 +238,206 @@ Result<SegmentState> FileLedger::segment_state(SegmentNumber number) {
     if (!named && named.error().code != ErrorCode::epoch_must_end) return forward_error(named);
     state.sealed = !named;
     return state;
+}
+
+// Finds the newest segment, no matter how long this node was paused or how many segments were trimmed in the meantime.
+
+bool FileLedger::is_closed(const Segment& segment) const {
+    // A later segment closes this one, whatever its own counters say.
+    return segment.sealed() || segment.from_earlier_boot() || file_.named_segment() > segment.number();
+}
+
+Result<void> FileLedger::go_to_newest() {
+    ANEL_TRY(open_newest());
+    if (newest() != nullptr && handover_.needs_catch_up()) handover_.begin_catch_up(*checkpoints_, newest()->number());
+    return {};
+}
+
+Result<void> FileLedger::open_newest() {
+    ANEL_TRY(walk_segments());
+    if (handover_.is_holding() && newest() != nullptr) {
+        // We are now at the newest segment, so its last round is the latest one that could have been written before the
+        // output file was opened.
+        auto slots = ANEL_TRY(newest()->count_records());
+        handover_.hand_over(*checkpoints_, {newest()->base_round().value + slots});
+    }
+    return {};
+}
+
+bool FileLedger::may_block() const {
+    // Switching to a new output file requires syncs.
+    return newest() == nullptr || is_closed(*newest()) || newest()->header().output.number > output_.newest().number ||
+           !is_pinned_;
+}
+
+Result<void> FileLedger::refresh() {
+    if (newest() == nullptr) return {};
+    // Do not call go_to_newest(), which may rewrite megabytes of output. If every idle node did that, the holder's
+    // syncs would be delayed.
+    const auto opened = open_newest();
+    // Most errors can be ignored, because the next call that needs the journal will hit them again. There are two
+    // exceptions. A failed sync must never be retried, and we cannot continue without an open segment because sync()
+    // needs one.
+    return !opened && (newest() == nullptr || opened.error().code == ErrorCode::sync_failed) ? opened : Result<void>{};
+}
+
+Result<void> FileLedger::walk_segments() {
+    while (newest() != nullptr) {
+        if (!is_closed(*newest())) return {};
+        // Read the latest recorded segment number first, so the search below is guaranteed to find that segment or a
+        // later one.
+        const SegmentNumber named = file_.named_segment();
+        auto next = ANEL_TRY(view().open_segment(newest()->number().next(), Access::write));
+        if (next) {
+            ANEL_TRY(switch_to(std::move(next), false));
+            continue;
+        }
+        if (newest()->status_in(folders_.journal) && !ANEL_TRY(view().is_trimmed(newest()->number()))) {
+            return named > newest()->number() ? missing_segment(folders_, named) : Result<void>{};
+        }
+        break;  // our segment has been trimmed, or is about to be
+    }
+    return find_newest();
+}
+
+Result<void> FileLedger::find_newest() {
+    return retry_on_race([&]() -> Result<void> {
+        auto untrimmed = ANEL_TRY(find_untrimmed_journal(view()));
+        if (untrimmed.newest.value == 0) {
+            return newest() != nullptr ? missing_segment(folders_, newest()->number()) : Result<void>{};
+        }
+        auto segment = ANEL_TRY(view().open_segment(untrimmed.newest, Access::write));
+        if (segment) return switch_to(std::move(segment), false);
+        return try_again("the newest segment was trimmed before it could be opened");
+    });
+}
+
+Result<void> FileLedger::enter_output(const Segment& segment) {
+    const auto& file = segment.header().output;
+    if (file.number > output_.newest().number) {
+        ANEL_TRY(output_.rename_next(file));
+        output_.forget_rotated();
+    }
+    // Open the file as early as possible, because Linux does not report write errors that occurred before the
+    // descriptor was opened. If that fails, the next call tries again.
+    if (!is_starting() && handover_.newest_file() < output_.newest().number)
+        handover_.hold(ANEL_TRY(OutputWriter::reopen(folders_, output_.manifest())));
+    return output_.show_move();
+}
+
+Result<void> FileLedger::switch_to(std::unique_ptr<Segment> segment, bool made_here) {
+    const SegmentNumber number = segment->number();
+    if (newest() != nullptr && newest()->number().next() == number) {
+        newest()->set_final_slots(segment->header().previous_slots);
+    } else {
+        keep_segments(0);
+    }
+    // Open a separate descriptor for the sync thread as early as possible.
+    auto own = ANEL_TRY(view().open_segment(number, Access::write));
+    if (!own || !segment->status_in(folders_.journal)) {
+        keep_segments(0);  // the segment was trimmed after we first opened it
+        return find_newest();
+    }
+    // Do not switch output files at startup or after a reboot, because grant() may have to repair the previous file
+    // first. If the switch fails because the disk is full, continue anyway. Reads do not need the new file, and the
+    // next write will retry.
+    auto entered = is_starting() || segment->from_earlier_boot() ? Result<void>{} : enter_output(*segment);
+    if (!entered && entered.error().code != ErrorCode::disk_full) return entered;
+    // A sync through `own` may not report errors for records written before it was opened, so the sync thread must
+    // rewrite them (see sync_thread.hpp). Include one extra slot, because the next record may be partly written. It may
+    // also start in a failed block, which goes unnoticed if the last record has only zeros there.
+    std::uint64_t older = std::numeric_limits<std::uint64_t>::max();
+    if (made_here) older = 0;
+    else if (!is_closed(*segment)) older = ANEL_TRY(segment->count_records()) + 1;
+    sync_->watch(std::move(own), older);
+    for (auto& forgotten : sync_->forget_before(*segment)) {
+        if (!is_starting()) checkpoints_->close(std::move(forgotten));
+    }
+    reservation_ = Reservation{File::Size::grows};
+    segments_.emplace(number, std::move(segment));
+    keep_segments(2);
+    return {};
+}
+
+void FileLedger::keep_segments(std::size_t count) {
+    while (segments_.size() > count) {
+        auto oldest = segments_.extract(segments_.begin());
+        if (!is_starting()) {
+            checkpoints_->close(std::move(oldest.mapped()));
+        }
+    }
+}
+
+namespace {
+
+// Checks that the ledger still contains the rounds that a running node has applied. An operator may have restored an
+// older version of the folder while the node was paused.
+//
+// For example, node 1 applies round 70 and is paused. A backup with 50 rounds is copied over the same files, and new
+// nodes decide different rounds 51 to 90. If node 1 simply continued from round 71, its sessions and messages would no
+// longer match the ledger.
+
+/// Returns true if the index entry for the round matches `known`. Used for rounds that are no longer in the journal.
+/// Also returns true if the index has no usable entry, because damage to old files must not stop a node.
+Result<bool> index_contains(const LedgerView& view, const Tip& known) {
+    const auto manifest = ANEL_TRY(read_manifest(view.folders.anel));
+    auto index = ANEL_TRY(IndexReader::open(view.folders, manifest.with_round(known.round)));
+    const auto entry = ANEL_TRY(index.first_intact(known.round, known.round));
+    return !entry || (entry->last() == known.sequence && entry->wall_us == known.wall_us);
+}
+
+}  // namespace
+
+Result<bool> FileLedger::contains(const Tip& known) {
+    ANEL_TRY(go_to_newest());
+    if (newest() == nullptr) return true;
+    // Nodes never delete an unsealed segment. If ours is gone and the folder still has a complete journal, someone must
+    // have replaced the journal.
+    const bool has_name = newest()->status_in(folders_.journal).has_value();
+    if (!has_name && !newest()->sealed() && !newest()->from_earlier_boot() && find_untrimmed_journal(view()))
+        return false;
+    if (known.round.value == 0) return true;
+    std::unique_ptr<Segment> older;
+    Segment* segment = nullptr;
+    if (const auto number = ANEL_TRY(segment_after(known.round))) {
+        const auto cached = segments_.find(*number);
+        if (cached == segments_.end()) older = ANEL_TRY(view().open_segment(*number, Access::read));
+        segment = cached == segments_.end() ? older.get() : cached->second.get();
+    }
+    if (segment == nullptr) return index_contains(view(), known).value_or(true);
+    const std::uint64_t slot = known.round.value - segment->base_round().value;
+    if (slot > ANEL_TRY(segment->slots())) return false;
+    const auto there = ANEL_TRY(segment->position_at(slot));
+    return there.sequence == known.sequence && there.wall_us == known.wall_us;
+}
+
+Result<void> FileLedger::check_contains(const Tip& known) {
+    if (ANEL_TRY(contains(known))) return {};
+    // Rule out a disk failure first: the round may have been lost before it became durable.
+    for (const auto& [number, segment] : segments_) {
+        ANEL_TRY(segment->handle().sync_data());
+    }
+    return was_put_back(std::format("round {}, sequence {}", known.round.value, known.sequence.value));
+}
+
+Result<void> FileLedger::check_path() const {
+    const auto own = ANEL_TRY(folders_.data.status());
+    const auto named = status_at(AT_FDCWD, (folders_.path / ".").c_str());  // append "." to follow a symlink
+    if (!named && errno != ENOENT && errno != ENOTDIR) return {};           // other errors are inconclusive
+    if (named && named->inode == own.inode && named->device == own.device) return file_.check_name(folders_);
+    return modified_externally(
+        std::format("{} was moved, removed or replaced while this node was running", folders_.path.string()),
+        "keep the old folder, which contains the messages this node acked, and restart this node to continue with the "
+        "current folder");
+}
+
+std::unexpected<Error> FileLedger::was_put_back(std::string_view known) const {
+    return modified_externally(
+        std::format("{} was rolled back to an earlier state while this node was running; the node had already seen {}, "
+                    "so acked messages may be lost",
+                    folders_.path.string(), known),
+        std::format("run anel verify {}, and restart this node to continue from the folder's current state",
+                    folders_.path.string()));
 }
 
 }  // namespace anel

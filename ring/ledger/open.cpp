@@ -3,8 +3,8 @@
 #include <format>
 
 #include "common/files/data_folder/errors.hpp"
-#include "common/files/data_folder/folder_errors.hpp"
 #include "common/files/data_folder/folder_lock.hpp"
+#include "common/files/data_folder/folders.hpp"
 #include "common/files/users/permissions.hpp"
 #include "common/text/plural.hpp"
 #include "ring/ledger/check_start.hpp"

@@ -104,7 +104,7 @@ public:
     /// Lets the ring reuse the journal's files. Afterwards, the snapshot has only what precedes journal_begin().
     void close_journal();
 
-    // --- snapshot_files.cpp. Those that write can also fail with `disk_full` or `sync_failed` ------
+    // --- Files. Those that write can also fail with `disk_full` or `sync_failed` -------------------
     Result<std::vector<JournalFile>> journal_files() const;
     /// @param earlier_gaps  checksums to add, of text that the copy still has but this ledger has deleted
     Result<void> copy_checkpoint(const Folders& to, std::span<const TextSum> earlier_gaps = {}) const;

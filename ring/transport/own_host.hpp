@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "common/base/instant.hpp"
@@ -41,5 +42,11 @@ private:
     std::optional<Instant> last_;
     bool ready_ = false;
 };
+
+// Queries the kernel's routing table without sending any packets.
+
+/// Returns the local source address for packets to this host, or nullopt if there is no route.
+[[nodiscard]] std::optional<std::string> address_towards(const std::string& numeric_host);
+[[nodiscard]] bool is_of_this_machine(const std::string& numeric_host);
 
 }  // namespace anel

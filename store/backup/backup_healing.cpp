@@ -9,7 +9,7 @@
 #include "ring/ledger/output/output_writer.hpp"
 #include "store/backup/backup_steps.hpp"
 #include "store/repair/healing/heal_steps.hpp"
-#include "store/repair/surviving_manifest.hpp"
+#include "store/repair/surviving_journal.hpp"
 
 namespace anel {
 namespace {

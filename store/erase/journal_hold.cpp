@@ -8,7 +8,7 @@
 #include "common/files/io/env.hpp"
 #include "common/files/io/retry.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
-#include "store/retention/free_in_steps.hpp"
+#include "store/retention/removed_files.hpp"
 
 namespace anel {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "common/os/clock.hpp"
-#include "store/read/erasure_record.hpp"
+#include "store/read/erased_list.hpp"
 #include "store/search/node_search.hpp"
 
 namespace anel {

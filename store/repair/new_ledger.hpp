@@ -38,7 +38,7 @@ using HealNewLedger = std::function<Result<std::vector<StoredKey>>(const LedgerV
 /// completes the new one.
 /// Fails with `disk_full`, `io_failed` or `sync_failed`, with `modified_externally` if the output changes meanwhile, or
 /// like copy_side_files() or `heal`.
-/// @param heal  if set, runs before the ledger forgets the idempotency keys of lost messages (surviving_keys.hpp)
+/// @param heal  if set, runs before the ledger forgets the idempotency keys of lost messages
 /// @return the name of the folder to which the old ledger was moved
 Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& output, const LedgerEnd& end, LedgerId id,
                                    const HealNewLedger& heal);

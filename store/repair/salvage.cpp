@@ -7,7 +7,7 @@
 #include "ring/ledger/last_backup.hpp"
 #include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/text_state.hpp"
-#include "store/repair/surviving_manifest.hpp"
+#include "store/repair/surviving_journal.hpp"
 #include "store/verify/backup_contents.hpp"
 #include "store/verify/verify_output.hpp"
 

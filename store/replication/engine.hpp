@@ -32,7 +32,7 @@ struct Engine {
     OutputFormat format = OutputFormat::classic;
     std::unique_ptr<ReplicatedLog> log;
     std::unique_ptr<NodeRegister> nodes;
-    std::unique_ptr<SharedValue> keys;      ///< the client keys (store/keys/key_set.hpp)
+    std::unique_ptr<SharedValue> keys;      ///< the client keys (store/keys/shared_key_files.hpp)
     std::unique_ptr<SharedValue> rotation;  ///< the rotation policy (shared_rotation.hpp)
     std::unique_ptr<SharedValue> readers;   ///< the locations of named readers (reader_homes.hpp)
     std::unique_ptr<SharedValue> deleted;   ///< which folders have deleted messages (deletion_mark.hpp)

@@ -16,7 +16,7 @@
 #include "ring/ledger/output/archive.hpp"
 #include "ring/ledger/output/output_writer.hpp"
 #include "store/retention/disk_space.hpp"
-#include "store/retention/free_in_steps.hpp"
+#include "store/retention/removed_files.hpp"
 
 namespace anel {
 namespace {

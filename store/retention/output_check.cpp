@@ -3,7 +3,7 @@
 #include <format>
 
 #include "ring/ledger/check_start.hpp"
-#include "store/read/round_lookup.hpp"
+#include "store/read/folder_reader.hpp"
 
 namespace anel {
 namespace {

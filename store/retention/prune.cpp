@@ -15,8 +15,8 @@
 #include "ring/ledger/output/removals.hpp"
 #include "store/read/folder_reader.hpp"
 #include "store/retention/disk_space.hpp"
-#include "store/retention/free_in_steps.hpp"
 #include "store/retention/inventory.hpp"
+#include "store/retention/removed_files.hpp"
 #include "store/search/word_index.hpp"
 
 namespace anel {

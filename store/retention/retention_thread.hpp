@@ -4,28 +4,97 @@
 // Every node runs this thread, so maintenance continues if one node freezes.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
+#include <functional>
 #include <map>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <stop_token>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
+#include "common/reading/source.hpp"
+#include "ring/ledger/opened_ledger.hpp"
+#include "store/read/folder_reader.hpp"
+#include "store/read/reader_names.hpp"
 #include "store/retention/change_gate.hpp"
 #include "store/retention/compress.hpp"
 #include "store/retention/disk_space.hpp"
-#include "store/retention/folder_checks.hpp"
 #include "store/retention/inventory.hpp"
 #include "store/retention/output_check.hpp"
 #include "store/retention/prune.hpp"
 #include "store/retention/removed_files.hpp"
-#include "store/retention/word_indexer.hpp"
 
 namespace anel {
+
+// Creates a word index for each archive, and deletes orphaned indexes. Any number of processes can do this
+// concurrently, because the output is deterministic and stale indexes are harmless.
+
+class WordIndexer {
+public:
+    /// @param ledger  must outlive this object
+    explicit WordIndexer(const KnownLedger& ledger) : ledger_{ledger} {}
+
+    /// Schedules a check of these files' word indexes.
+    void add(FileNumbers files) { due_.merge(files); }
+    /// Checks the scheduled files, newest first. Builds missing or unusable indexes, and deletes orphaned ones. A file
+    /// that cannot be finished now stays scheduled. Each failure is logged once per file.
+    /// @param first  the number of the oldest file in the manifest
+    /// @param should_continue  called every few milliseconds; return false to cancel. It may call add().
+    /// @return the files that were finished
+    [[nodiscard]] FileNumbers run(std::uint64_t first, const std::function<bool()>& should_continue);
+
+private:
+    /// Changes whenever the archive or its index is replaced.
+    using Version = std::array<std::uint64_t, 4>;
+    struct Failure {
+        Env::Time retry_at;
+        std::chrono::seconds backoff{0};
+    };
+    /// Deletes abandoned temporary files, and the indexes of files before `first`.
+    Result<void> sweep(const Folders& folders, std::uint64_t first);
+    /// @return whether the file is finished
+    [[nodiscard]] bool check(FolderReader& reader, const Folders& folders, std::uint64_t file,
+                             const std::function<bool()>& should_continue);
+    /// @return whether the archive has a usable index now
+    ReadResult<bool> index_one(FolderReader& reader, std::uint64_t file, const std::function<bool()>& should_continue);
+    void back_off(std::uint64_t file, const std::string& why);
+
+    const KnownLedger& ledger_;
+    FileNumbers due_;
+    Env::Time sweep_at_{};
+    /// The versions already checked, by file number, to avoid reading an index twice.
+    std::map<std::uint64_t, Version> done_;
+    std::map<std::uint64_t, Failure> failed_;  ///< keyed by file number; 0 stands for the whole folder
+};
+
+// Detects stalled signers, and checks whether messages that were reported as damaged are still unreadable.
+
+class FolderChecks {
+public:
+    /// @param ledger  must outlive this object
+    explicit FolderChecks(const KnownLedger& ledger) : ledger_{ledger} {}
+
+    /// Call this every few seconds. A signer is considered stalled if it had messages to sign at the last call and has
+    /// not advanced since. Signers are readers whose names start with "signer".
+    /// @param damaged  a sequence that could not be read since the last call, or 0
+    void run(const std::vector<ReaderName>& readers, Sequence damaged);
+
+    /// Returns the warnings of the last run, each with a suggested fix.
+    [[nodiscard]] const std::vector<std::string>& warnings() const { return warnings_; }
+
+private:
+    const KnownLedger& ledger_;
+    std::vector<std::string> warnings_;
+    std::set<std::pair<std::string, Sequence>> behind_;  ///< the names and cursors of the signers that were behind
+    std::map<Sequence, std::string> damage_;             ///< the read error of each damaged message
+};
 
 class RetentionThread {
 public:

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "store/read/erasure_record.hpp"
+#include "store/read/erased_list.hpp"
 #include "store/signing/heads_audit.hpp"
 
 namespace anel::signing {

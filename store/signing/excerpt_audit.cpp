@@ -9,10 +9,10 @@
 
 #include "common/text/plural.hpp"
 #include "common/text/utc_time.hpp"
-#include "store/signing/audited_heads.hpp"
-#include "store/signing/consistency.hpp"
 #include "store/signing/erasure_audit.hpp"
+#include "store/signing/heads_audit.hpp"
 #include "store/signing/heads_folder.hpp"
+#include "store/signing/proof.hpp"
 
 namespace anel::signing {
 namespace {

@@ -1,23 +1,100 @@
 #include "store/signing/heads_audit.hpp"
 
+#include <fcntl.h>
+#include <fnmatch.h>
+
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <format>
 #include <functional>
+#include <iterator>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
 
+#include "common/files/data_folder/errors.hpp"
 #include "common/files/io/env.hpp"
 #include "common/files/io/retry.hpp"
 #include "common/text/plural.hpp"
 #include "common/text/utc_time.hpp"
 #include "store/read/folder_reader.hpp"
-#include "store/read/repair_hint.hpp"
-#include "store/signing/audited_heads.hpp"
 #include "store/signing/erasure_audit.hpp"
 #include "store/signing/heads_folder.hpp"
-#include "store/signing/stray_text.hpp"
 
 namespace anel::signing {
 namespace {
+
+// Finds text that `cat output.0*.txt` or `zstdcat output.0*.txt.zst` would print, but that Anel's readers never see.
+//
+// Readers use either the plain or the compressed form of each file in .anel/manifest. A forger could put different text
+// in the other form, or in an unlisted file.
+
+/// Whether the file `name` contains exactly the text that Anel's readers return for `file`.
+Result<bool> has_text_of(const Folder& data, const std::string& name, const OutputReader& output,
+                         const OutputFile& file) {
+    constexpr std::uint64_t read_chunk_bytes = 1024 * 1024;
+    const auto status = data.find(name);
+    if (!status || !status->is_regular()) return false;
+    const auto copy = ANEL_TRY(data.open_file(name));
+    if (!copy.valid()) return false;
+    const std::uint64_t output_end = ANEL_TRY(output.size());
+    const std::uint64_t bytes = std::min(output.end_of(file.number), output_end) - file.base;
+    std::optional<ArchiveReader> archive;
+    if (name == archive_name(file.number)) archive = ANEL_TRY(ArchiveReader::open(copy, bytes));
+    Bytes own;
+    Bytes given;
+    for (std::uint64_t at = 0; at < bytes; at += own.size()) {
+        own.resize(std::min(read_chunk_bytes, bytes - at));
+        given.resize(own.size());
+        const auto got = ANEL_TRY(archive ? archive->read(copy, own, at) : copy.read(own, at));
+        const auto wanted = ANEL_TRY(output.read(given, file.base + at));
+        if (wanted < own.size() && name == output.name_of(file)) return true;  // verify_ledger() reports the damage
+        if (got < own.size() || wanted < own.size() || as_text(own) != as_text(given)) return false;
+    }
+    if (archive) return archive->is_complete(copy);
+    return status->bytes == bytes;
+}
+
+Result<void> check_named_file(const Folder& data, const std::string& name, const OutputReader& output) {
+    const auto number = rotated_number(name).value_or(0);
+    const bool is_plain = name == rotated_name(number);
+    if (number == 0 || number > output.newest().number || (!is_plain && name != archive_name(number))) {
+        return modified_externally(std::format("{} is named like an output file, but is not part of the output", name));
+    }
+    if (ANEL_TRY(output.is_expired(number))) return {};  // verify_ledger() reports the file as unchecked
+    const auto& file = output.manifest().file(number);
+    // A plain file needs no comparison if it is the file that readers use. Archives are always checked, because they
+    // can contain data that readers skip.
+    if (is_plain && name == output.name_of(file)) return {};
+    if (ANEL_TRY(has_text_of(data, name, output, file))) return {};
+    return modified_externally(std::format("{} differs from the other copy of this file, which Anel uses", name),
+                               "if zstd is still processing it, try again");
+}
+
+/// Returns a message for each file that contains stray text or cannot be read. Safe while the ring runs.
+/// Fails like FolderReader::refresh(), or with `damaged` if the manifest is out of order.
+/// @param reader  a reader of the same folder
+ReadResult<std::vector<std::string>> find_stray_text(const std::filesystem::path& folder, FolderReader& reader) {
+    const auto folders = ANEL_TRY(open_folder_to_read(folder));
+    const auto& data = folders.data;
+    auto names = ANEL_TRY(data.names());
+    std::ranges::sort(names);
+    // Refresh the reader after listing the folder, so that its manifest includes every rotated file in the listing.
+    ANEL_TRY(reader.refresh());
+    if (!std::ranges::is_sorted(reader.manifest(), {}, &OutputFile::base)) {
+        return read_failure(ReadFault::damaged, ".anel/manifest is out of order, so readers skip a file");
+    }
+    std::vector<std::string> lines;
+    for (const auto& name : names) {
+        if (::fnmatch("output.[0-9]*.txt?(.zst)", name.c_str(), FNM_EXTMATCH) != 0) continue;
+        const auto checked = check_named_file(data, name, reader.output());
+        // The file may have been removed or compressed meanwhile.
+        if (!checked && data.find(name)) lines.push_back(checked.error().message());
+    }
+    return lines;
+}
 
 /// Verifies the messages in a single pass, from one head to the next.
 class HeadsAuditor {
@@ -354,6 +431,71 @@ std::vector<std::string> describe(const HeadsReport& report) {
     list("NOT AS SIGNED", report.strays, std::identity{});
     list("BAD HEAD", report.refused, std::identity{});
     return lines;
+}
+
+namespace {
+
+/// Reports contradictions between heads that can be detected without their messages.
+/// @param found  sorted by size, ascending
+void compare_heads(const std::vector<HeadFile>& found, HeadsReport& report) {
+    const HeadFile* later = nullptr;
+    std::optional<Tree> tree;  // the tree of `later`
+    for (auto one = found.rbegin(); one != found.rend(); ++one) {
+        const auto report_roots = [&](const HeadFile& other) {
+            report.refused.push_back(std::format("{} and {} have different root hashes for the same {}",
+                                                 one->path.string(), other.path.string(),
+                                                 plural(one->head.size, "message")));
+        };
+        auto own = read_tree(one->path, one->head);
+        const auto front = tree ? tree->front(one->head.size) : std::nullopt;
+        if (one != found.rbegin() && std::prev(one)->head.size == one->head.size) {
+            if (std::prev(one)->head.root != one->head.root) report_roots(*std::prev(one));
+        } else if (front && front->root() != one->head.root) {
+            report_roots(*later);
+        } else if (own && tree && own->contradicts(*tree)) {
+            report.refused.push_back(
+                std::format("the signed heads {} and {} contradict each other, so they come from different histories",
+                            one->path.string(), later->path.string()));
+        }
+        if (own) {
+            tree = std::move(own);
+            later = &*one;
+        }
+    }
+}
+
+}  // namespace
+
+Result<std::vector<HeadFile>> read_heads(const std::filesystem::path& heads, const PublicKey* key,
+                                         HeadsReport& report) {
+    std::vector<HeadFile> found;
+    // A running signer may add heads at any time. Read its newest head before listing the folder, so the listing is
+    // guaranteed to include all earlier heads.
+    const auto newest = read_head(heads / newest_head_name, key);
+    const auto paths = ANEL_TRY(list_heads(heads));
+    for (const auto& path : paths) {
+        auto head = newest && path == heads / newest_head_name ? newest : read_head(path, key);
+        if (!head) {
+            report.refused.push_back(head.error().message());
+        } else if (!found.empty() && head->origin != found.front().head.origin) {
+            report.refused.push_back(
+                std::format("the signed heads {} and {} belong to different trees, because the signer started over",
+                            found.front().path.string(), path.string()));
+        } else {
+            found.push_back({path, std::move(*head)});
+        }
+    }
+    std::ranges::stable_sort(found, {}, [](const HeadFile& file) { return file.head.size; });
+    compare_heads(found, report);
+    if (paths.empty()) report.refused.push_back(std::format("{} contains no signed heads", heads.string()));
+    if (!found.empty()) report.newest = found.back().head;
+    report.heads = found.size();
+    return found;
+}
+
+bool is_signers_own(const std::filesystem::path& path) {
+    const auto month = path.parent_path().filename().string();
+    return last_by_name(path) && month.size() == 7 && month.find_first_not_of("0123456789") == 4 && month[4] == '-';
 }
 
 }  // namespace anel::signing

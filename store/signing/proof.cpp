@@ -1,13 +1,15 @@
 #include "store/signing/proof.hpp"
 
 #include <algorithm>
-
+#include <bit>
 #include <format>
 #include <utility>
 
+#include "common/base/assert.hpp"
 #include "common/base/try.hpp"
 #include "common/reading/erased_line.hpp"
 #include "common/text/lines.hpp"
+#include "common/text/plural.hpp"
 
 namespace anel::signing {
 namespace {
@@ -95,6 +97,75 @@ ReadResult<Proof> Prover::finish() {
     if (proof_.holds()) return proof_;
     return read_failure(ReadFault::damaged,
                         std::format("the proof needs {}, but they have changed since they were signed", needed));
+}
+
+// The path begins with the last full subtree of the old tree, and continues with the siblings on the way to the root.
+// For example, if the tree grew from 6 to 13 leaves, the path contains the hashes of leaves 4-5, 6-7, 0-3 and 8-12. If
+// the old size is a power of two, the first hash is omitted, because it equals the old root.
+
+bool ConsistencyProof::holds_for(const Head& old) const {
+    if (old.origin != head.origin || old.size != old_size || old_size > head.size) return false;
+    if (old_size == head.size) return path.empty() && old.root == head.root;
+    auto siblings = path;
+    if (std::has_single_bit(old_size)) siblings.insert(siblings.begin(), old.root);
+    if (siblings.empty()) return false;
+    const Hash subtree = siblings.front();
+    siblings.erase(siblings.begin());
+
+    const int height = std::countr_zero(old_size);
+    const std::uint64_t index = (old_size - 1) >> height;
+    if (root_by_path(subtree, index, ((head.size - 1) >> height) + 1, siblings) != head.root) return false;
+    // Recompute the old root from the left siblings only, since the right siblings contain only new leaves.
+    Hash old_root = subtree;
+    auto sibling = siblings.begin();
+    for (auto at = index, last = (head.size - 1) >> height; at > 0; at /= 2, last /= 2) {
+        if (at % 2 == 1) old_root = node_hash(*sibling++, old_root);
+        else if (at < last) ++sibling;
+    }
+    return old_root == old.root;
+}
+
+std::string ConsistencyProof::text() const {
+    return std::format("old {}\n{}\n{}", old_size, hash_lines(path), head.note);
+}
+
+ConsistencyProof consistency_before(const Proof& first_new) {
+    const std::uint64_t old_size = first_new.index;
+    ANEL_ASSERT(old_size > 0);
+    // Compute the right sibling of the old tree's last subtree. That sibling starts at the first new leaf, so we get
+    // its hash by combining the leaf with the first hashes in its audit path.
+    Hash right = leaf_hash(first_new.leaf);
+    auto sibling = first_new.path.begin();
+    for (std::uint64_t width = 1; old_size % (2 * width) == 0; width *= 2) {
+        if (old_size + width < first_new.head.size) right = node_hash(right, *sibling++);
+    }
+    std::vector<Hash> path{*sibling++, right};
+    path.insert(path.end(), sibling, first_new.path.end());
+    if (std::has_single_bit(old_size)) path.erase(path.begin());
+    return {old_size, std::move(path), first_new.head};
+}
+
+Result<ConsistencyProof> open_consistency(std::string_view text, const Head& old, const PublicKey& key) {
+    auto rest = text;
+    ConsistencyProof proof;
+    take_until(' ', rest);
+    proof.old_size = parse_number(take_until('\n', rest)).value_or(0);
+    proof.path = take_hash_lines(rest).value_or(std::vector<Hash>{});
+    proof.head.note = rest;
+    // Serialize the proof and compare, to catch anything that the parser skipped or could not read.
+    if (proof.text() != text) return failure(ErrorCode::malformed, "it is not a proof from anel prove --from");
+    proof.head = ANEL_TRY(open_head(rest, key));
+    if (proof.old_size != old.size) {
+        return failure(
+            ErrorCode::malformed,
+            std::format(
+                "the proof and the --from file do not belong together: the proof expects {}, but the file has {}",
+                plural(proof.old_size, "message"), old.size));
+    }
+    if (!proof.holds_for(old))
+        return failure(ErrorCode::malformed,
+                       "it does not prove that the newer signed head still includes all messages of the older one");
+    return proof;
 }
 
 }  // namespace anel::signing

@@ -13,7 +13,7 @@
 #include <optional>
 
 #include "common/base/progress.hpp"
-#include "common/files/io/byte_range.hpp"
+#include "common/files/io/bytes.hpp"
 #include "ring/core/ledger.hpp"
 #include "ring/ledger/opened_ledger.hpp"
 

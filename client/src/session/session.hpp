@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -11,21 +12,103 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
+#include "anel/error.hpp"
 #include "anel/options.hpp"
 #include "client/src/session/adaptive_timeout.hpp"
 #include "client/src/session/batch.hpp"
-#include "client/src/session/claim.hpp"
 #include "client/src/session/dialer.hpp"
 #include "client/src/session/holder_redirect.hpp"
-#include "client/src/session/regrouping.hpp"
 #include "client/src/session/slow_start.hpp"
 #include "common/base/instant.hpp"
 #include "common/protocol/client_protocol.hpp"
+#include "common/reading/cursor.hpp"
 
 namespace anel::client {
+
+// Keeps the threads that share a client in one batch.
+//
+// Without it, they split into two groups: one sends while the other's batch is in flight, so every message waits for
+// two round trips. After an ack, the session therefore holds its next batch until the acked callers have sent again. It
+// only waits for *prompt* callers, who last sent immediately after their previous ack, and backs off if they stay away.
+
+class Regrouping {
+public:
+    /// A caller is prompt if it sends within this time after its previous send() has returned.
+    static constexpr std::chrono::microseconds prompt_within{200};
+
+    void added(bool is_prompt) {
+        ++added_;
+        if (is_prompt) prompt_.push_back(added_);
+        if (awaited_ == 0) return;
+        has_moved_ = true;
+        if (--awaited_ == 0 && backoff_ > 0) --backoff_;
+    }
+
+    /// @param unsettled  the number of messages that remain after this ack
+    void acked(std::size_t unsettled, Instant now) {
+        for (awaited_ = 0; !prompt_.empty() && prompt_.front() + unsettled <= added_; prompt_.pop_front()) ++awaited_;
+        if (awaited_ + unsettled == 1 || skips_ > 0) awaited_ = 0;  // a lone caller has nobody to wait for
+        if (skips_ > 0) --skips_;
+        until_ = now + timeout;
+        has_moved_ = false;
+    }
+
+    /// Returns true if the next batch should wait. Gives up once a whole timeout has passed without a new message.
+    [[nodiscard]] bool holds(Instant now) {
+        if (awaited_ == 0 || now < until_) return awaited_ > 0;
+        until_ = now + timeout;
+        if (std::exchange(has_moved_, false)) return true;
+        awaited_ = 0;
+        skips_ = backoff_ = std::min(2 * backoff_ + 1, skips_max);
+        return false;
+    }
+
+    /// Returns when to call holds() again, or nullopt if no caller is awaited.
+    [[nodiscard]] std::optional<Instant> due() const { return awaited_ > 0 ? std::optional{until_} : std::nullopt; }
+
+private:
+    static constexpr std::chrono::milliseconds timeout{2};
+    static constexpr unsigned skips_max = 255;
+
+    std::uint64_t added_ = 0;
+    std::deque<std::uint64_t> prompt_;  ///< the ordinals of the unacked messages of prompt callers
+    std::size_t awaited_ = 0;
+    Instant until_{};
+    bool has_moved_ = false;  ///< a message has arrived since `until_` was set
+    unsigned skips_ = 0;      ///< how many more acks to let pass without waiting
+    unsigned backoff_ = 0;
+};
+
+// The interface between a Producer and its session (docs/internals/decisions/0051).
+
+/// A Claim restricts a Session to a single instance and session epoch, so that a Producer can count its messages
+/// exactly. The Nth message gets client sequence `last` + N, where `last` is the last written sequence reported in the
+/// first welcome. The session fails rather than skip a message or switch to a new instance.
+struct Claim {
+    enum class Purpose {
+        probe,      ///< check whether this instance still owns the session, without changing the ledger
+        take_over,  ///< create or take over the session in order to push; requires an unused instance
+    };
+    Purpose purpose = Purpose::probe;
+    Instance instance{};
+    Round session_epoch{};  ///< the session to probe, or 0 for any
+    Cursor cursor{};
+    std::set<LedgerId> former_ledgers{};
+};
+
+struct SessionState {
+    bool welcomed = false;  ///< a node has accepted the session; until then, the next three fields are unconfirmed
+    Round session_epoch{};
+    ClientSequence durable{};       ///< the last client sequence that the ring has confirmed as stored
+    std::size_t message_bytes = 0;  ///< the maximum message size that both the client and its node allow
+    Cursor cursor{};
+    std::set<LedgerId> former_ledgers{};
+    std::optional<ClientError> ended{};  ///< why the session has ended
+};
 
 /// The state of the link to the current node.
 enum class LinkState {
@@ -142,7 +225,7 @@ private:
     void end(const ClientError& error, Actions& actions);
     void send_next_from(std::size_t index);
 
-    // session_keyed.cpp: keyed pushes
+    // session.cpp: keyed pushes
     /// Returns how many keyed pushes may be sent now.
     [[nodiscard]] std::size_t keyed_to_send() const;
     [[nodiscard]] std::optional<ClientError> why_keyed_too_large(const Keyed& keyed) const;

@@ -71,4 +71,10 @@ Result<void> void_unfinished_ledger(const Folders& folders);
 /// Fails with `folder_unusable` if a feature is missing or the folder is not writable, or with `io_failed`.
 Result<void> try_file_system(const Folders& folders);
 
+// Explains why a process cannot write to a data folder, and what to do about it.
+
+/// Returns a clearer error, with a hint, if `error_number` indicates missing permissions, a read-only mount or a full
+/// disk. Otherwise, returns `error` unchanged.
+[[nodiscard]] std::unexpected<Error> explain(const Folders& folders, Error error, int error_number);
+
 }  // namespace anel

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "common/base/result.hpp"
-#include "common/files/io/byte_range.hpp"
+#include "common/files/io/bytes.hpp"
 #include "common/files/io/file.hpp"
 
 namespace anel {

@@ -5,7 +5,7 @@
 #include <cerrno>
 
 #include "common/files/io/env.hpp"
-#include "common/files/io/io_errors.hpp"
+#include "common/files/io/handle.hpp"
 
 namespace anel {
 

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <type_traits>
+#include <vector>
 
 #include "common/base/blob.hpp"
 
@@ -62,5 +63,19 @@ private:
     BytesView rest_;
     bool ok_ = true;
 };
+
+// A range of bytes in the output.
+
+struct ByteRange {
+    std::uint64_t begin = 0;
+    std::uint64_t end = 0;
+    friend bool operator==(const ByteRange&, const ByteRange&) = default;
+};
+
+/// Appends a range to ascending ranges, and merges it with the last one if they touch.
+inline void extend_ranges(std::vector<ByteRange>& ranges, const ByteRange& range) {
+    if (!ranges.empty() && ranges.back().end == range.begin) ranges.back().end = range.end;
+    else if (range.begin < range.end) ranges.push_back(range);
+}
 
 }  // namespace anel

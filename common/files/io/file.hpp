@@ -3,17 +3,45 @@
 
 #include <fcntl.h>
 
+#include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <initializer_list>
 #include <span>
 
+#include "common/base/blob.hpp"
+#include "common/base/result.hpp"
 #include "common/base/try.hpp"
+#include "common/files/io/bytes.hpp"
 #include "common/files/io/handle.hpp"
-#include "common/files/io/io_errors.hpp"
-#include "common/files/io/reading.hpp"
 #include "common/text/small_file.hpp"
 
 namespace anel {
+
+// Reads from any source of bytes, whether it is one file, an archive or the whole output.
+//
+// All functions can fail only with the errors of their callbacks.
+
+/// A function like File::read().
+using ReadAt = std::function<Result<std::size_t>(std::span<std::byte>, std::uint64_t)>;
+
+/// Buffers a file for a caller that makes many small reads.
+class ReadAhead {
+public:
+    /// Returns up to `bytes` bytes at `offset`. The view is valid until the next call.
+    Result<BytesView> get(const ReadAt& read, std::uint64_t offset, std::uint64_t bytes);
+    /// Drops the buffer, because the file may have changed.
+    void forget() { filled_ = 0; }
+
+private:
+    Bytes buffer_;
+    std::uint64_t begin_ = 0;
+    std::size_t filled_ = 0;
+};
+
+/// Passes a range to `visit` in chunks of up to 1 MiB, each with its offset. Stops early if `read` returns no bytes.
+Result<void> for_each_chunk(const ReadAt& read, const ByteRange& range,
+                            const std::function<Result<void>(Bytes&, std::uint64_t)>& visit);
 
 /// Functions that sync can also fail with `sync_failed`. A `point` is the fail point to trigger before a write.
 class File : public Handle {

@@ -4,7 +4,7 @@
 #include <format>
 
 #include "common/base/print_error.hpp"
-#include "common/files/io/io_errors.hpp"
+#include "common/files/io/handle.hpp"
 
 namespace anel {
 

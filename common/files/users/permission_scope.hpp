@@ -5,9 +5,14 @@
 
 #include <filesystem>
 
-#include "common/files/users/user.hpp"
-
 namespace anel {
+
+// The two users as whom a privileged command acts (privilege.hpp).
+
+enum class User {
+    owner,   ///< owns the data folder
+    caller,  ///< ran the command, and named its other files
+};
 
 /// Gives this thread a user's permissions until the end of the scope. Scopes can be nested, and keep errno.
 class PermissionScope {

@@ -2,7 +2,7 @@
 #include <cerrno>
 #include <format>
 
-#include "common/files/data_folder/folder_errors.hpp"
+#include "common/files/data_folder/folders.hpp"
 #include "common/files/data_folder/power_cut_risk.hpp"
 #include "common/files/io/durable_file.hpp"
 #include "common/text/plural.hpp"

@@ -16,8 +16,8 @@
 #include "programs/anel/support/time_text.hpp"
 #include "programs/shared/cli/console.hpp"
 #include "store/read/folder_reader.hpp"
-#include "store/signing/audited_heads.hpp"
 #include "store/signing/excerpt_audit.hpp"
+#include "store/signing/heads_audit.hpp"
 #include "store/signing/heads_folder.hpp"
 
 namespace anel::command {

@@ -11,7 +11,7 @@
 #include "common/text/plural.hpp"
 #include "programs/anel/export/audit_target.hpp"
 #include "programs/anel/export/options.hpp"
-#include "programs/anel/read/filtered_source.hpp"
+#include "programs/anel/read/searcher.hpp"
 #include "programs/anel/read/stopping.hpp"
 #include "programs/anel/support/await_head.hpp"
 #include "programs/anel/support/progress_line.hpp"

@@ -21,7 +21,7 @@
 #include "programs/anel/support/time_text.hpp"
 #include "programs/shared/cli/console.hpp"
 #include "programs/shared/cli/standard_output.hpp"
-#include "store/export/message_fields.hpp"
+#include "store/export/field_rows.hpp"
 
 namespace anel::command {
 namespace {

@@ -1,23 +1,172 @@
 // `anel read` and `anel watch`: select messages from a folder or from the feeds of nodes, and pass them to a Sink.
+#include <algorithm>
 #include <csignal>
+#include <deque>
 #include <format>
 #include <print>
 
 #include "common/base/print_error.hpp"
 #include "common/os/clock.hpp"
 #include "common/text/plural.hpp"
-#include "programs/anel/read/counter.hpp"
 #include "programs/anel/read/field_counter.hpp"
-#include "programs/anel/read/forwarder.hpp"
+#include "programs/anel/read/options.hpp"
 #include "programs/anel/read/printer.hpp"
-#include "programs/anel/read/quota.hpp"
+#include "programs/anel/read/saved_position.hpp"
+#include "programs/anel/read/sink.hpp"
 #include "programs/anel/read/start.hpp"
+#include "programs/anel/read/stopping.hpp"
 #include "programs/anel/support/moved_folder.hpp"
 #include "programs/anel/support/progress_line.hpp"
+#include "programs/anel/support/read_exit_code.hpp"
+#include "programs/shared/cli/console.hpp"
 #include "programs/shared/cli/print_json.hpp"
+#include "programs/shared/cli/shell_command.hpp"
 
 namespace anel::command {
 namespace {
+
+// `--exec`: gathers rows into batches, and runs a command for each. Exit status 0 acknowledges the batch.
+
+class Forwarder final : public Sink {
+public:
+    /// @param position  must outlive this object
+    Forwarder(ForwardOptions options, MatchRows format, SavedPosition& position, NamedReader::Warn warn)
+        : options_{std::move(options)}, format_{std::move(format)}, position_{position}, warn_{std::move(warn)} {}
+
+    ReadResult<void> add(const Match& match) override;
+    ReadResult<void> flush(const Cursor& examined, Flush what) override;
+    [[nodiscard]] std::chrono::milliseconds max_wait() const override;
+    ReadResult<void> finish(const Cursor& examined, Sequence /*last*/) override {
+        return flush(examined, Flush::everything);
+    }
+
+private:
+    static constexpr std::uint64_t failures_to_narrow = 4;
+    struct Row {
+        Cursor after;
+        std::size_t bytes = 0;
+    };
+    struct Batch {
+        Instant begun;
+        std::uint64_t failures = 0;  ///< includes failures from before the batch was split
+        std::vector<Row> rows{};
+        std::string text{};
+    };
+
+    [[nodiscard]] bool has_capacity(const Batch& batch, std::size_t bytes) const {
+        return batch.failures == 0 && batch.rows.size() < options_.messages_max &&
+               batch.text.size() + bytes <= options_.bytes_max;
+    }
+
+    // The following functions operate on the oldest batch, which must exist.
+    /// Runs the command until it accepts the batch, or a part that narrow() has split off.
+    ReadResult<void> deliver();
+    /// Runs the command once. Returns why the batch was not delivered, or an empty string.
+    [[nodiscard]] std::string run_command();
+    /// Splits a repeatedly failing batch in half to isolate a message that the command rejects. Returns whether it was
+    /// split.
+    bool narrow();
+    /// Returns a hint for the operator about a failed batch.
+    [[nodiscard]] std::string advice() const;
+
+    ForwardOptions options_;
+    MatchRows format_;
+    SavedPosition& position_;
+    NamedReader::Warn warn_;
+    std::string row_;
+    std::deque<Batch> batches_;
+};
+
+using std::chrono::milliseconds;
+
+/// The delay before `anel watch` runs a failed command again.
+constexpr milliseconds backoff_min{100};
+constexpr milliseconds backoff_max{30'000};
+
+ReadResult<void> Forwarder::add(const Match& match) {
+    const Cursor after = match.cursor();
+    if (std::ranges::count(options_.skipped, Cursor{{}, after.sequence, after.hash}) > 0) {
+        warn_(std::format("skipping sequence {} because of --skip", after.sequence.value));
+        return {};
+    }
+    row_.clear();
+    ANEL_TRY(format_.append(row_, match));
+    if (batches_.empty() || !has_capacity(batches_.back(), row_.size())) batches_.push_back({steady_now()});
+    batches_.back().text.append(row_);
+    batches_.back().rows.push_back({after, row_.size()});
+    return {};
+}
+
+milliseconds Forwarder::max_wait() const {
+    if (batches_.empty()) return milliseconds::max();
+    const auto& batch = batches_.front();
+    if (batches_.size() > 1 || !has_capacity(batch, 1)) return {};
+    const auto left = batch.begun + milliseconds{options_.delay_ms} - steady_now();
+    return std::max(milliseconds{0}, std::chrono::ceil<milliseconds>(left));
+}
+
+ReadResult<void> Forwarder::flush(const Cursor& examined, Flush what) {
+    while (!batches_.empty()) {
+        if (what == Flush::what_is_due && max_wait() > milliseconds{0}) return {};
+        if (must_stop()) return stopped();
+        ANEL_TRY(deliver());
+        const Cursor delivered = batches_.front().rows.back().after;
+        batches_.pop_front();
+        // The next command may be slow, or keep failing for hours.
+        ANEL_TRY(position_.save_now(delivered));
+    }
+    return position_.advance(examined);
+}
+
+ReadResult<void> Forwarder::deliver() {
+    for (auto backoff = backoff_min;;) {
+        const auto why = run_command();
+        if (why.empty()) return {};
+        if (must_stop()) return read_failure(ReadFault::unreadable, why);
+        if (!options_.retries) return read_failure(ReadFault::unreadable, why + ". " + advice());
+        if (narrow()) {
+            warn_(why + "; retrying the batch in two halves");
+            sleep_for(backoff_min);
+        } else {
+            const bool is_isolated = batches_.front().failures >= failures_to_narrow;
+            warn_(std::format("{}; retrying in {} ms{}", why, backoff.count(), is_isolated ? ". " + advice() : ""));
+            sleep_for(std::exchange(backoff, std::min(2 * backoff, backoff_max)));
+        }
+        if (must_stop()) return read_failure(ReadFault::unreadable, why);
+    }
+}
+
+std::string Forwarder::run_command() {
+    auto& batch = batches_.front();
+    const Sequence first = batch.rows.front().after.sequence;
+    const Sequence last = batch.rows.back().after.sequence;
+    const auto variables = std::format("export ANEL_BATCH_FIRST={} ANEL_BATCH_LAST={} ANEL_BATCH_COUNT={}; ",
+                                       first.value, last.value, batch.rows.size());
+    const auto done = run_shell_command(variables + options_.command, batch.text);
+    if (done) return {};
+    ++batch.failures;
+    return std::format("{} not delivered: {}", sequences_text(first, last), done.error().message());
+}
+
+bool Forwarder::narrow() {
+    auto& batch = batches_.front();
+    if (batch.failures < failures_to_narrow || batch.rows.size() == 1) return false;
+    const auto middle = batch.rows.begin() + std::ssize(batch.rows) / 2;
+    Batch half{batch.begun, batch.failures, {batch.rows.begin(), middle}};
+    for (const auto& row : half.rows) half.text.append(batch.text, half.text.size(), row.bytes);
+    batch.rows.erase(batch.rows.begin(), middle);
+    batch.text.erase(0, half.text.size());
+    batches_.push_front(std::move(half));
+    return true;
+}
+
+std::string Forwarder::advice() const {
+    const auto& rows = batches_.front().rows;
+    if (rows.size() > 1)
+        return "To retry automatically and isolate any message that keeps failing, use anel watch --until-end";
+    return "If the receiver is up and refuses only this message, add --skip " +
+           message_key(rows.front().after.sequence, rows.front().after.hash);
+}
 
 using namespace std::chrono_literals;
 
@@ -250,6 +399,25 @@ int read_messages(ReadOptions options) {
     catch_signals();
     if (options.forwards()) catch_hangup();  // the command runs in its own session, so it does not receive SIGHUP
     return options.position ? print_position(options) : Reading{options}.run();
+}
+
+// Reports why a read failed, and how to continue.
+
+int report_read_error(const ReadOptions& options, const ReadError& error, bool has_begun) {
+    const auto forget =
+        options.cursor_file ? std::format("remove {} and ", shell_word(options.cursor_file->name())) : "";
+    // A sequence would move a name back in each run, unless a cursor file overrides it.
+    const auto* use = options.reader.empty() || options.cursor_file ? "use" : "run the command once with";
+    auto text = error.text;
+    if (error.resume.value != 0) {
+        text += std::format(". To continue past this point, {}{} --sequence {}..{}", forget, use, error.resume.value,
+                            options.has_other_start ? " in place of its start" : "");
+    } else if (error.fault == ReadFault::other_ledger || error.fault == ReadFault::other_history) {
+        text += std::format(". To continue, {}choose a position with --sequence{}", forget,
+                            options.reader.empty() ? " or --since" : "");
+    }
+    if (error.fault == ReadFault::no_ledger && has_begun) return fail(options.command, text, exit_incomplete);
+    return fail(options.command, text, error.fault == ReadFault::malformed ? exit_usage : read_exit_code(error));
 }
 
 }  // namespace anel::command

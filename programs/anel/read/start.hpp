@@ -1,8 +1,8 @@
 // Works out where `anel read` or `anel watch` starts, when that depends on what the ledger holds.
 #pragma once
 
-#include "programs/anel/read/filtered_source.hpp"
 #include "programs/anel/read/options.hpp"
+#include "programs/anel/read/searcher.hpp"
 
 namespace anel::command {
 

@@ -17,7 +17,7 @@
 #include "programs/anel/send/options.hpp"
 #include "programs/anel/send/summary.hpp"
 #include "programs/anel/send/tally.hpp"
-#include "programs/anel/send/text_input.hpp"
+#include "programs/anel/send/unpacked_input.hpp"
 #include "programs/shared/cli/console.hpp"
 
 namespace anel::command {

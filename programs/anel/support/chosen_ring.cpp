@@ -14,7 +14,7 @@
 #include "programs/shared/cli/console.hpp"
 #include "ring/ledger/ledger_file.hpp"
 #include "ring/ledger/register_files.hpp"
-#include "ring/transport/route.hpp"
+#include "ring/transport/own_host.hpp"
 
 namespace anel::command {
 namespace {

@@ -7,7 +7,7 @@
 #include "common/files/users/privilege.hpp"
 #include "common/text/concat.hpp"
 #include "programs/anel/support/this_machine.hpp"
-#include "store/read/excerpt_source.hpp"
+#include "store/read/excerpt.hpp"
 #include "store/read/folder_source.hpp"
 
 namespace anel::command {

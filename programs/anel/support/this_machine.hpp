@@ -9,7 +9,7 @@
 
 #include "common/base/result.hpp"
 #include "programs/shared/cli/command.hpp"
-#include "programs/shared/settings/variables.hpp"
+#include "programs/shared/settings/settings.hpp"
 
 namespace anel::command {
 

@@ -12,10 +12,10 @@
 #include "programs/anel/verify/report.hpp"
 #include "programs/anel/verify/verify.hpp"
 #include "programs/shared/cli/console.hpp"
-#include "store/signing/consistency.hpp"
 #include "store/signing/excerpt_audit.hpp"
 #include "store/signing/heads_audit.hpp"
 #include "store/signing/heads_folder.hpp"
+#include "store/signing/proof.hpp"
 
 namespace anel::command {
 namespace {

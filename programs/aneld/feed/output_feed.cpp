@@ -1,9 +1,13 @@
 #include "programs/aneld/feed/output_feed.hpp"
 
 #include <algorithm>
+#include <atomic>
+#include <chrono>
 #include <format>
+#include <memory>
 #include <thread>
 
+#include "common/base/blob.hpp"
 #include "common/base/thread_name.hpp"
 #include "common/base/try.hpp"
 #include "common/os/clock.hpp"
@@ -11,16 +15,60 @@
 #include "common/os/worker.hpp"
 #include "common/protocol/client_protocol.hpp"
 #include "common/protocol/wrong_port.hpp"
-#include "programs/aneld/feed/bytes_in_flight.hpp"
 #include "programs/aneld/feed/waiting_readers.hpp"
 #include "ring/transport/guard/public_port.hpp"
 #include "ring/transport/mailbox.hpp"
 #include "store/read/folder_reader.hpp"
-#include "store/read/round_watch.hpp"
+#include "store/read/folder_source.hpp"
 #include "store/search/node_search.hpp"
 
 namespace anel {
 namespace {
+
+constexpr std::size_t cursors_ahead_max = 4096;
+/// Limits how often the log is queried. Each query appends an entry, and readers must not slow down the ring.
+constexpr std::chrono::seconds query_interval_min{1};
+
+bool is_answered(const std::shared_future<Round>& answer) {
+    return answer.valid() && answer.wait_for(std::chrono::seconds{0}) == std::future_status::ready;
+}
+
+}  // namespace
+
+bool CursorsAhead::is_lost(const Cursor& cursor, Round last, Instant now) {
+    if (!ask_ || cursor.hash == 0) return false;  // a cursor without a hash may refer to a future message
+    if (shown_.size() >= cursors_ahead_max) shown_.clear();
+    const auto& known = shown_[{cursor.sequence, cursor.hash}];
+    if (known.valid()) return is_answered(known) && last >= known.get();
+    if (now < ask_at_ || (answer_.valid() && !is_answered(answer_))) return false;
+    ask_at_ = now + query_interval_min;
+    asked_ = std::make_shared<std::promise<Round>>();
+    answer_ = asked_->get_future().share();
+    for (auto& one : shown_) {
+        if (!one.second.valid()) one.second = answer_;
+    }
+    ask_(asked_);
+    return false;
+}
+
+namespace {
+
+// Counts the bytes of responses that libzmq has yet to send.
+
+/// The number of bytes queued in libzmq for one group of readers (see sender.hpp). The counter is a shared_ptr because
+/// queued responses may outlive the feed.
+using BytesInFlight = std::shared_ptr<std::atomic<std::uint64_t>>;
+
+/// Adds the bytes to the counter until the last copy of the result is destroyed.
+[[nodiscard]] inline Blob counted(Bytes bytes, BytesInFlight& in_flight) {
+    if (!in_flight) in_flight = std::make_shared<BytesInFlight::element_type>(0);
+    *in_flight += bytes.size();
+    const std::shared_ptr<const Bytes> owner{new Bytes{std::move(bytes)}, [in_flight](const Bytes* one) {
+                                                 *in_flight -= one->size();
+                                                 delete one;
+                                             }};
+    return Blob{owner, BytesView{*owner}};
+}
 
 using std::chrono::milliseconds;
 

@@ -2,23 +2,90 @@
 // reason.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <functional>
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/base/result.hpp"
-#include "common/os/log_limit.hpp"
-#include "programs/aneld/monitoring/ack_timer.hpp"
-#include "programs/aneld/monitoring/token_history.hpp"
+#include "common/os/log.hpp"
+#include "programs/aneld/monitoring/histogram.hpp"
 #include "ring/core/io.hpp"
 #include "ring/core/node.hpp"
+#include "ring/core/token_seen.hpp"
 #include "ring/transport/counters.hpp"
 
 namespace anel {
+
+// Measures the size of each push, and the latency from accepting a push to sending its ack.
+//
+// Only one push per client is timed at a time, so a fixed-size table is enough. For example, if a client sends pushes
+// 1, 2 and 3 at once, only push 1 is timed. Once push 1 is acknowledged, the next push to arrive is timed.
+
+class AckTimer {
+public:
+    /// @param batches  records the number of messages in each push
+    void arrived(const ClientArrived& arrived, Instant now, Histogram& batches);
+    /// @param latencies  records the latency of each ack, in microseconds
+    void replied(const ReplyClient& reply, Instant now, Histogram& latencies);
+
+private:
+    struct Sample {
+        std::uint64_t who = 0;   ///< hash of the client id (or of the connection, for plain text); 0 if unused
+        std::uint64_t last = 0;  ///< the client sequence whose ack ends the measurement
+        Instant since{};
+    };
+    [[nodiscard]] Sample& sample_of(std::uint64_t who) { return samples_[who % samples_.size()]; }
+    void begin(std::uint64_t who, std::uint64_t last, Instant now);
+    void end(std::uint64_t who, std::uint64_t last, Instant now, Histogram& latencies);
+    void forget(std::uint64_t who);
+
+    std::array<Sample, 1024> samples_{};
+};
+
+// What a node has recently done with the token. The status page merges the histories of all nodes into its diagram.
+
+struct TokenEvent {
+    enum class Kind {
+        hop,     ///< the node forwarded `token`, which carried the result of `round` unless that is 0
+        write,   ///< the node wrote `round`, after it had received `token`
+        fenced,  ///< the ledger refused a write, because the epoch of `token` had ended
+    };
+    Kind kind = Kind::hop;
+    TokenSeen token;
+    Round round;
+    std::uint64_t messages = 0;  ///< how many messages the node wrote
+    Sequence first;              ///< the first of them
+};
+
+/// A circular buffer. Its slots keep their memory, so recording an event rarely allocates.
+class TokenHistory {
+public:
+    void add(TokenEvent::Kind kind, const TokenSeen& token, Round round = {}, std::uint64_t messages = 0,
+             Sequence first = {}) {
+        auto& event = events_[added_++ % events_.size()];
+        event.kind = kind;
+        event.token = token;
+        event.round = round;
+        event.messages = messages;
+        event.first = first;
+    }
+    [[nodiscard]] std::size_t size() const { return std::min(added_, events_.size()); }
+    /// @param age  0 for the newest event; must be less than size()
+    [[nodiscard]] const TokenEvent& recent(std::size_t age) const {
+        return events_[(added_ - 1 - age) % events_.size()];
+    }
+
+private:
+    std::array<TokenEvent, 24> events_;  ///< about seven seconds at the demo's pace
+    std::size_t added_ = 0;
+};
 
 struct RingCounters {
     std::uint64_t tokens_received = 0;

@@ -1,5 +1,5 @@
 // The search view. The node searches in short steps, newest first, and this script requests one step after another
-// (search_results.hpp describes the response). Text from nodes and clients is never parsed as HTML.
+// (search_view.hpp describes the response). Text from nodes and clients is never parsed as HTML.
 "use strict";
 
 const PAGE_MESSAGES = 50;

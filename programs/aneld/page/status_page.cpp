@@ -1,17 +1,82 @@
 #include "programs/aneld/page/status_page.hpp"
 
-#include <format>
+#include <nlohmann/json.hpp>
 
+#include <algorithm>
+#include <format>
+#include <map>
+#include <string>
+
+#include "anel/ids.hpp"
 #include "common/base/try.hpp"
 #include "common/os/clock.hpp"
 #include "common/text/lines.hpp"
-#include "programs/aneld/page/last_round.hpp"
+#include "programs/aneld/page/output_tail.hpp"
 #include "programs/aneld/page/page.hpp"
 #include "ring/transport/metrics_asker.hpp"
 #include "store/keys/key_files.hpp"
+#include "store/read/folder_reader.hpp"
 
 namespace anel {
 namespace {
+
+// Reads a round for the status page: the last one with messages, or the one that the user has stepped to.
+
+enum class RoundLines { omitted, included };
+
+using Json = nlohmann::ordered_json;
+
+constexpr std::size_t messages_shown = 10;
+constexpr std::size_t round_lines_shown = 100;
+
+Json message_json(const ParsedMessage& message) {
+    Json json{{"sequence", message.sequence.value},
+              {"node", message.node.value},
+              {"text", truncated_for_page(message.payload().value_or(""))}};
+    // The timestamp is sent as a string, because JavaScript rounds large integers.
+    if (message.client) json["timestamp"] = std::to_string(message.client->timestamp);
+    return json;
+}
+
+Json round_json(const RoundText& round) {
+    auto messages = Json::array();
+    std::map<NodeId, std::uint64_t> counts;
+    MessageParser parser{round};
+    while (const auto* message = parser.next()) {
+        ++counts[message->node];
+        if (messages.size() < messages_shown) messages.push_back(message_json(*message));
+    }
+    auto bids = Json::array();
+    for (const auto& [node, count] : counts) bids.push_back({{"node", node.value}, {"count", count}});
+    return {{"round", round.round.value},
+            {"first", round.first.value},
+            {"count", round.count},
+            {"bids", bids},
+            {"messages", messages}};
+}
+
+/// Describes the round that contains the message `newest`. If the folder is a replica that has not received that
+/// message yet, its last message is used instead. The result contains the number of messages from each node, the
+/// round's first few messages, the name of its file and, if asked for, its first lines as they are in that file.
+/// @return null if there are no messages, or if the round cannot be read (for example, after retention deleted it).
+Json read_last_round(const std::string& folder, Sequence newest, RoundLines lines) {
+    // Include rounds that are not durable yet, because waiting for a sync would delay health checks. Create a new
+    // reader for each call, because a cached reader would keep deleted files open while nobody is viewing the page.
+    FolderReader reader{folder, ReadLevel::decided};
+    if (newest.value == 0 || !reader.refresh() || reader.end().value == 0) return nullptr;
+    const auto entry = reader.round_of(std::min(newest, reader.end())).value_or(std::nullopt);
+    if (!entry) return nullptr;
+    const auto batch = reader.read({.sequence = {entry->first.value - 1}}, 1);
+    if (!batch || batch->rounds.empty()) return nullptr;
+    const auto& round = batch->rounds.front();
+    auto json = round_json(round);
+    json["file"] = reader.output().name_of(reader.manifest().with_sequence(round.first));
+    if (lines == RoundLines::included) {
+        json["lines"] = lines_for_page(round.text, round_lines_shown);
+        json["line_count"] = std::ranges::count(round.text, '\n');
+    }
+    return json;
+}
 
 /// How long a snapshot is cached. This is slightly shorter than the page's polling intervals.
 constexpr std::chrono::milliseconds picture_ttl{400};

@@ -49,7 +49,7 @@ async function fetchWithToken(path, signal) {
 
 /**
  * Returns the link to another node's page. It has the token only if that port proves that it knows the token already
- * (see prove_token() in http_access.hpp).
+ * (see prove_token() in page_server.hpp).
  * @param {URL} page
  * @param {AbortSignal} signal
  */

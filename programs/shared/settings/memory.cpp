@@ -6,7 +6,7 @@
 #include <format>
 #include <limits>
 
-#include "common/base/descriptor_limit.hpp"
+#include "common/base/descriptor.hpp"
 
 namespace anel {
 namespace {

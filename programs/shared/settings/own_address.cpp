@@ -3,7 +3,7 @@
 #include <format>
 #include <string_view>
 
-#include "ring/transport/route.hpp"
+#include "ring/transport/own_host.hpp"
 #include "store/replication/engine_address.hpp"
 
 namespace anel {

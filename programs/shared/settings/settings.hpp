@@ -12,13 +12,24 @@
 
 #include "common/base/result.hpp"
 #include "common/os/address.hpp"
-#include "programs/shared/settings/variables.hpp"
 #include "ring/core/config.hpp"
 #include "ring/ledger/output_settings.hpp"
 #include "ring/transport/links.hpp"
 #include "store/replication/engine_address.hpp"
 
 namespace anel {
+
+// Reads the ANEL_ environment variables and detects unknown ones.
+
+/// Maps variable names, such as ANEL_DATA, to values.
+using Variables = std::map<std::string, std::string>;
+
+/// Returns this process's environment, without empty variables and the Service addresses that Kubernetes injects.
+[[nodiscard]] Variables own_variables();
+
+/// Returns a warning for each unknown ANEL_ variable, suggesting the closest known name.
+/// @param near_only  report only names within two edits of a variable that `anel` reads
+[[nodiscard]] std::vector<std::string> unknown_variables(const Variables& variables, bool near_only = false);
 
 /// Who may read the output through a node's ports.
 enum class ReadAccess {
@@ -43,7 +54,7 @@ struct Settings {
     std::string ledger;  ///< the address of a replicated ledger (engine_address.hpp); empty for a local ledger
     std::string bind;    ///< defaults to localhost, or to all interfaces if `advertise` is not local
     PortRange link_ports;
-    Duration hop_delay{0};  ///< see hop_delay.hpp
+    Duration hop_delay{0};  ///< see HopDelay
     /// The next two settings apply only to a new ledger. An existing ledger keeps its stored values.
     OutputFormat format = default_format;
     OutputSettings output;

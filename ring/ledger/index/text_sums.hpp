@@ -3,7 +3,7 @@
 // text accepted by `anel repair --adopt`.
 #pragma once
 
-#include "common/files/io/byte_range.hpp"
+#include "common/files/io/bytes.hpp"
 #include "ring/ledger/index/round_index.hpp"
 
 namespace anel {

@@ -5,7 +5,7 @@
 #include <map>
 
 #include "common/files/data_folder/folders.hpp"
-#include "common/files/io/byte_range.hpp"
+#include "common/files/io/bytes.hpp"
 #include "ring/core/config.hpp"
 #include "ring/ledger/output/archive.hpp"
 #include "ring/ledger/output/manifest_file.hpp"

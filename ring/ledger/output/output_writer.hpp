@@ -79,7 +79,7 @@ public:
     /// Fails with `modified_externally` if an existing file would block the next rotation.
     Result<void> check_next() const;
 
-    // --- output_next_file.cpp --------------------------------------------------------------------
+    // --- The next file ----------------------------------------------------------------------------
     /// Creates the next file under a hidden name. The file is renamed to output.txt after it has been recorded in a
     /// segment header. May fail with `disk_full`.
     Result<OutputFile> prepare_next() const;

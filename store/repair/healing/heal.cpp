@@ -9,7 +9,7 @@
 #include "store/read/erased_list.hpp"
 #include "store/repair/damage.hpp"
 #include "store/repair/healing/heal_steps.hpp"
-#include "store/repair/surviving_manifest.hpp"
+#include "store/repair/surviving_journal.hpp"
 #include "store/search/word_index.hpp"
 #include "store/verify/verify_output.hpp"
 

@@ -1,8 +1,12 @@
 // The names and limits of the NATS JetStream engine.
 #pragma once
 
+#include <nats/nats.h>
+
 #include <format>
+#include <memory>
 #include <string>
+#include <string_view>
 
 #include "common/os/address.hpp"
 #include "store/replication/engine.hpp"
@@ -38,6 +42,24 @@ inline constexpr auto free_space_hint =
 /// Builds an error about the `ledger` setting or its servers.
 [[nodiscard]] inline std::unexpected<Error> wrong_ledger(const std::string& cause, Hint hint = {}) {
     return failure(ErrorCode::bad_configuration, "ledger (ANEL_LEDGER): " + cause, std::move(hint));
+}
+
+// RAII wrappers for libnats objects.
+
+template <auto destroy>
+struct NatsDelete {
+    template <class Object>
+    void operator()(Object* object) const {
+        destroy(object);
+    }
+};
+using NatsOptions = std::unique_ptr<natsOptions, NatsDelete<natsOptions_Destroy>>;
+using NatsHandle = std::unique_ptr<natsConnection, NatsDelete<natsConnection_Destroy>>;
+using NatsSubscription = std::unique_ptr<natsSubscription, NatsDelete<natsSubscription_Destroy>>;
+using NatsMessage = std::unique_ptr<natsMsg, NatsDelete<natsMsg_Destroy>>;
+
+inline std::string_view text_of(natsMsg* message) {
+    return {natsMsg_GetData(message), static_cast<std::size_t>(natsMsg_GetDataLength(message))};
 }
 
 }  // namespace anel

@@ -3,8 +3,8 @@
 #include "common/base/try.hpp"
 #include "ring/ledger/opened_ledger.hpp"
 #include "store/repair/record_repair.hpp"
+#include "store/replication/log/log_entry.hpp"
 #include "store/replication/log/log_search.hpp"
-#include "store/replication/log/round_parts.hpp"
 
 namespace anel {
 namespace {

@@ -15,7 +15,7 @@
 
 #include "anel/client.hpp"
 #include "client/src/dealer.hpp"
-#include "client/src/resolver.hpp"
+#include "client/src/links.hpp"
 #include "common/base/descriptor.hpp"
 #include "tests/unit/wait_until.hpp"
 

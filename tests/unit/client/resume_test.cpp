@@ -7,7 +7,7 @@
 
 #include "client/src/producer_state.hpp"
 #include "common/hash/xxh3.hpp"
-#include "programs/anel/send/state_file.hpp"
+#include "programs/anel/send/state.hpp"
 #include "tests/unit/client/sync_hooks.hpp"
 
 using namespace anel;

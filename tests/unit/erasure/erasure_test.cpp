@@ -10,7 +10,7 @@
 #include "store/erase/rewrite.hpp"
 #include "store/read/erased_text.hpp"
 #include "store/retention/compress.hpp"
-#include "store/retention/word_indexer.hpp"
+#include "store/retention/retention_thread.hpp"
 #include "store/signing/tree.hpp"
 #include "store/verify/verify.hpp"
 #include "tests/unit/common/seed.hpp"

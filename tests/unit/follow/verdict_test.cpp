@@ -1,5 +1,5 @@
 // Checks classify() against the table in docs/internals/following-logs.md, row by row.
-#include "programs/anel/send/follow/verdict.hpp"
+#include "programs/anel/send/follow/origin.hpp"
 
 #include <array>
 #include <boost/test/unit_test.hpp>

@@ -7,7 +7,7 @@
 
 #include "common/files/io/system_calls.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
-#include "store/retention/free_in_steps.hpp"
+#include "store/retention/removed_files.hpp"
 #include "store/verify/verify.hpp"
 #include "tests/unit/error_text.hpp"
 #include "tests/unit/intercept.hpp"

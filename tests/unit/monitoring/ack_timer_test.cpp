@@ -1,7 +1,7 @@
 // Measuring the latency from a push to its ack.
 #include <boost/test/unit_test.hpp>
 
-#include "programs/aneld/monitoring/ack_timer.hpp"
+#include "programs/aneld/monitoring/observer.hpp"
 
 using namespace anel;
 

@@ -1,5 +1,5 @@
 // Access control for the status page. It is tested here because end-to-end tests cannot connect from another machine.
-#include "programs/aneld/page/http_access.hpp"
+#include "programs/aneld/page/page_server.hpp"
 
 #include <boost/test/unit_test.hpp>
 #include <map>

@@ -1,5 +1,5 @@
 // When the warning about slow acks starts and ends, and which cause it reports.
-#include "programs/aneld/slow_acks.hpp"
+#include "programs/aneld/progress_watch.hpp"
 
 #include <boost/test/unit_test.hpp>
 

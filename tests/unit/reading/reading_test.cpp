@@ -8,7 +8,7 @@
 
 #include "ring/core/output_format.hpp"
 #include "store/backup/backup.hpp"
-#include "store/read/round_watch.hpp"
+#include "store/read/folder_source.hpp"
 #include "store/repair/repair.hpp"
 #include "store/verify/verify.hpp"
 #include "tests/unit/common/seed.hpp"

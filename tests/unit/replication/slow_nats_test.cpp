@@ -3,7 +3,7 @@
 
 #include <format>
 
-#include "store/replication/nats/nats_probe.hpp"
+#include "store/replication/nats/nats_socket.hpp"
 #include "store/replication/nats/nats_value.hpp"
 #include "tests/unit/replication/fake_nats.hpp"
 #include "tests/unit/wait_until.hpp"

@@ -1,6 +1,6 @@
 // Consistency proofs show that one Merkle tree extends another. They must match RFC 6962, and fail for any other
 // history.
-#include "store/signing/consistency.hpp"
+#include "store/signing/proof.hpp"
 
 #include <bit>
 #include <boost/test/unit_test.hpp>

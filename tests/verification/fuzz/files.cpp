@@ -20,7 +20,7 @@
 #include "ring/ledger/record.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "store/export/rows.hpp"
-#include "store/keys/key_set.hpp"
+#include "store/keys/shared_key_files.hpp"
 #include "tests/verification/fuzz/target.hpp"
 
 namespace anel::fuzz {

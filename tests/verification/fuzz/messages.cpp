@@ -8,7 +8,7 @@
 #include "common/text/escape.hpp"
 #include "common/text/text_scan.hpp"
 #include "store/replication/engine_address.hpp"
-#include "store/replication/log/round_parts.hpp"
+#include "store/replication/log/log_entry.hpp"
 #include "store/replication/nats/nats_text.hpp"
 #include "tests/unit/transport/random_messages.hpp"
 #include "tests/verification/fuzz/target.hpp"

@@ -1,4 +1,4 @@
-/* The name output.txt (ring/ledger/output/output_next_file.cpp, and from grant.cpp what makes a segment with a new file).
+/* The name output.txt (ring/ledger/output/output_writer.cpp, and from grant.cpp what makes a segment with a new file).
  *
  * Each segment here begins a new file of the output, so segment k and file k are one number. A node follows the newest
  * segment, enters its file, decides, and makes the next one; it can freeze in front of any step, for ever or until all

@@ -8,13 +8,207 @@
 
 #include "common/text/concat.hpp"
 #include "programs/anel/send/follow/endings.hpp"
-#include "programs/anel/send/follow/first_scan.hpp"
+#include "programs/anel/send/follow/log_files.hpp"
+#include "programs/anel/send/follow/log_names.hpp"
 #include "programs/anel/send/follow/origin.hpp"
-#include "programs/anel/send/follow/unread_files.hpp"
 #include "programs/shared/cli/console.hpp"
 
 namespace anel::command {
 namespace {
+
+// Prepares the state on the first run, and whenever the `--follow` arguments have changed.
+
+/// Returns whether the new `--follow` arguments have a file or a name in common with the saved state. This check lets
+/// the user change patterns, but catches accidental reuse of a client id for a different log.
+bool is_same_log(const LogListing& listing, const SendOptions& options, const SendState& state) {
+    const auto is_known = [&](const LogFile& file) {
+        return std::ranges::any_of(state.files.all(), [&](const auto& one) {
+            return one.second.identity == file.identity || one.second.name == escaped_for_state(file.path.native());
+        });
+    };
+    const auto was_named = [&](const std::string& name) {
+        const auto file = escaped_for_state(std::filesystem::path{name}.filename().native());
+        return (state.names + " ").find("/" + file + " ") != std::string::npos ||
+               (" " + state.names + " ").find(" " + file + " ") != std::string::npos;
+    };
+    return std::ranges::any_of(options.follow, was_named) || std::ranges::any_of(listing.files, is_known);
+}
+
+/// Updates the state after the `--follow` arguments have changed. Previously skipped files are sent if a new pattern
+/// matches them. Files that are no longer selected are not read, and their deletion is not reported.
+void change_names(const LogListing& listing, SendState& state) {
+    const auto keys = identify_files(listing, state.files, {});
+    std::set<FileId> listed;
+    std::set<std::uint64_t> named;
+    for (const auto& file : listing.files) {
+        listed.insert(file.id());
+        if (file.is_named() && keys.contains(file.id())) named.insert(keys.at(file.id()));
+    }
+    for (auto next = state.files.all().begin(); next != state.files.all().end();) {
+        const auto key = next->first;
+        const auto& known = next++->second;
+        LogFile saved{path_of(known)};
+        // If an error may have kept the file out of the listing, assume that the file is still selected.
+        if (named.contains(key) || listing.may_hide(saved.path)) {
+            if (known.is_skipped && known.seen_bytes == 0) state.files.erase(key);
+        } else if (saved.stat().value_or(false) && saved.identity == known.identity && !listed.contains(saved.id())) {
+            state.files.change(key).identity = {};
+            state.files.change(key).finished = true;
+        }
+    }
+}
+
+/// Applies `--restart-at N` to the newest file, and skips all older files.
+Result<void> skip_lines(LogFiles& files, const SendOptions& options, SendState& state) {
+    if (state.skip_lines == 0) return {};
+    // An incomplete listing may lack the newest file, and we would then skip lines in the wrong one.
+    if (const auto& errors = files.listing().errors; !errors.empty())
+        return failure(ErrorCode::io_failed, printable(errors.begin()->second.message()));
+    std::vector<FollowedFile*> order;
+    for (auto& [key, file] : files.all()) {
+        if (files.is_new(file)) order.push_back(&file);
+    }
+    if (order.empty()) {
+        return refuse_to_guess(
+            std::format("--restart-at specifies a line, but {} does not exist", join(options.follow, " or ")), "",
+            "--restart-at 1 waits for the file");
+    }
+    std::ranges::sort(order, [&](const auto* one, const auto* other) { return files.is_read_earlier(*one, *other); });
+    std::uint64_t started = 0;
+    for (auto* file : order) {
+        if (!ANEL_TRY(files.open(*file))) return failure(ErrorCode::io_failed, file->name() + " has just been rotated");
+        while (file->zeros_from) ANEL_TRY(files.measure(*file));
+        auto reader = ANEL_TRY(files.text_of(*file));
+        reader.limit_to(file->text_bytes);
+        if (file == order.back()) ANEL_TRY(skip_named_lines(reader, state, file->key));
+        else ANEL_TRY(reader.pass_bytes(UINT64_MAX));
+        auto& entry = state.files.change(file->key);
+        count_up_to(reader.position(), entry);
+        entry.fingerprint = reader.fingerprint();
+        entry.started_ns = ++started;
+        entry.finished = file != order.back();
+    }
+    return {};
+}
+
+/// Does nothing if the arguments are unchanged. Call this before connecting to the ring. Otherwise, a file that is
+/// rotated during a slow connect would be skipped as if it predated the first run.
+/// Returns `bad_configuration` if the state belongs to a different log, or the `--restart-at` line does not exist.
+Result<void> adopt_names(LogFiles& files, const SendOptions& options, SendState& state, const FollowContext& context) {
+    const auto names = escaped_for_state(join(options.follow, " "));
+    if (state.names == names) return {};
+    const auto listing = LogFolders{options.follow, context.state_file}.list(Role::rotated);
+    if (!state.names.empty() && is_same_log(listing, options, state)) {
+        change_names(listing, state);
+    } else if (state.names.empty() || state.is_unused()) {
+        while (!state.files.all().empty()) state.files.erase(state.files.next_key() - 1);
+        files.scan_first();
+        ANEL_TRY(skip_lines(files, options, state));
+    } else {
+        return refuse_to_guess(
+            std::format("client id '{}' was last used with --follow {}, but this command selects none of those files",
+                        state.client_id, state.names),
+            "give each log its own --id", "--restart-at 1 sends all of this log");
+    }
+    state.names = names;
+    return {};
+}
+
+// Warns about files that appear to belong to a log but are not selected by any `--follow` argument.
+
+class UnreadFiles {
+public:
+    UnreadFiles(LogFiles& files, const SendState& state, const FollowContext& context)
+        : files_{files}, state_{state}, context_{context} {}
+
+    /// Call this after each scan. It warns once about each file that has existed for at least `grace`.
+    void check(std::chrono::milliseconds grace);
+    /// Returns an error if the writer appears to have switched to a file that is not followed.
+    [[nodiscard]] std::optional<Error> unread_successor() const;
+
+private:
+    [[nodiscard]] bool is_unread(const LogFile& file) const;
+    void check_siblings(const LogFile& renamed);
+
+    LogFiles& files_;
+    const SendState& state_;
+    const FollowContext& context_;
+    std::map<std::string, FollowTime> related_since_;  ///< when each path was first seen, or `never` once reported
+    std::set<std::uint64_t> renamed_;                  ///< keys of files that were renamed to unrecognized names
+};
+
+/// Returns advice on how to follow this file. If the file has a standard rotation name, the advice includes a pattern.
+/// The pattern contains no `*`, so it cannot match unrelated files.
+std::string advice_for(const LogFile& file) {
+    const auto name = file.path.filename().string();
+    if (!is_rotation_of(name, file.log) || escaped_for_state(file.path.native()) != file.path.native() ||
+        file.path.native().find('\'') != name.npos)
+        return "add another --follow for it";
+    const std::filesystem::path folder = literal_pattern(file.path.parent_path().native());
+    return std::format("add --follow '{}'", (folder / pattern_for(name, file.log)).string());
+}
+
+/// Ignores archives in unsupported formats, because following them would only cause an error.
+bool UnreadFiles::is_unread(const LogFile& file) const {
+    const auto suffix = file.path.extension();
+    const auto is_suffix = [&](const char* other) { return suffix == other; };
+    return !file.is_of_log() && !files_.is_known(file) && file.stamp.bytes > 0 &&
+           std::ranges::none_of(std::array{".xz", ".bz2", ".lz4", ".lz", ".zip"}, is_suffix);
+}
+
+void UnreadFiles::check(std::chrono::milliseconds grace) {
+    std::set<std::uint64_t> renamed;
+    for (const auto& [key, file] : files_.all()) {
+        if (!file.is_listed || file.file.is_of_log()) continue;
+        renamed.insert(key);
+        if (!renamed_.contains(key) && !state_.files.at(key).finished) check_siblings(file.file);
+    }
+    renamed_ = std::move(renamed);
+
+    std::map<std::string, FollowTime> related;
+    std::map<std::string, std::vector<std::string>> by_advice;
+    for (const auto& file : files_.listing().files) {
+        if (file.role != Role::related) continue;
+        const auto known = related_since_.find(file.path);
+        auto& since = related[file.path] = known != related_since_.end() ? known->second : context_.now();
+        if (since == never || context_.now() - since < grace || !is_unread(file)) continue;
+        since = never;
+        by_advice[advice_for(file)].push_back(file.path);
+    }
+    related_since_ = std::move(related);
+    for (const auto& [advice, paths] : by_advice) {
+        const auto more = paths.size() > 1 ? std::format(" (and {} more)", paths.size() - 1) : "";
+        context_.warn(std::format("{}{} is not being followed; if it belongs to this log, {}", std::ranges::min(paths),
+                                  more, advice));
+    }
+}
+
+/// Called when a followed file is renamed to an unrecognized name. Looks for newer, unread files with similar names.
+void UnreadFiles::check_siblings(const LogFile& renamed) {
+    for (const auto& file : files_.listing().files) {
+        if (file.log != renamed.log || file.path.parent_path() != renamed.path.parent_path() || !is_unread(file) ||
+            !is_older(renamed, file) || !differs_only_in_digits(file.path.native(), renamed.path.native()))
+            continue;
+        return files_.report_loss(std::format("{} is newer than {}, but is not being followed; to send it, {}",
+                                              file.path.string(), renamed.path.string(), advice_for(file)));
+    }
+}
+
+std::optional<Error> UnreadFiles::unread_successor() const {
+    std::uint64_t last_write_ns = 0;
+    for (const auto& file : files_.listing().files) {
+        if (file.is_of_log()) last_write_ns = std::max(last_write_ns, file.stamp.written_ns);
+    }
+    for (const auto& file : files_.listing().files) {
+        if (file.role != Role::related || !is_unread(file) || file.created_ns <= last_write_ns ||
+            !differs_only_in_digits(file.path.filename().native(), file.log))
+            continue;
+        return Error{ErrorCode::io_failed,
+                     std::format("the log appears to continue in {}, which was not read", file.path.string()),
+                     "give --follow a pattern that matches all files of this log, and no others"};
+    }
+    return std::nullopt;
+}
 
 using namespace std::chrono_literals;
 

@@ -1,4 +1,4 @@
-#include "store/repair/healing/heal_source.hpp"
+#include "store/repair/healing/heal_steps.hpp"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 #include "store/read/erased_list.hpp"
 #include "store/read/erased_text.hpp"
 #include "store/repair/damage.hpp"
-#include "store/repair/surviving_manifest.hpp"
+#include "store/repair/surviving_journal.hpp"
 
 namespace anel {
 

@@ -1,4 +1,4 @@
-#include "store/backup/copy_steps.hpp"
+#include "store/backup/backup_steps.hpp"
 
 #include <algorithm>
 
