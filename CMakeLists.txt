@@ -75,7 +75,7 @@ target_compile_options(anel_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-
 if(ANEL_WERROR AND NOT ANEL_SANITIZE)
   target_compile_options(anel_flags INTERFACE -Werror)
 endif()
-# With these flags a buffer overrun only aborts the program. tests/integration/install/hardening_test.sh checks that the programs
+# With these flags a buffer overrun only aborts the program. tests/programs/package/install/hardening_test.sh checks that the programs
 # have them all.
 if(NOT ANEL_SANITIZE)
   target_compile_options(anel_flags INTERFACE -fstack-protector-strong -fstack-clash-protection

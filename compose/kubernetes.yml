@@ -1,5 +1,5 @@
 # The overlay kubernetes/replicated as one file, for `kubectl apply -f`. docs/guides/kubernetes.md is the guide.
-# Generated: ANEL_REWRITE=1 ./dev test full kubernetes.manifests
+# Generated: ANEL_REWRITE=1 ./dev test full compose.kubernetes.manifests
 apiVersion: v1
 data:
   ANEL_COMPRESS: zstd

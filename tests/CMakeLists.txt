@@ -1,4 +1,5 @@
-# Every folder registers its own tests. tests/run.py runs them, and docs/internals/testing.md says what belongs in which tier.
+# These folders follow those of the sources, and each registers its own tests.
+# tests/run.py runs them, and docs/internals/testing.md says what belongs in which tier.
 
 set(ANEL_TIER quick CACHE STRING "The last tier that the default target builds and that ctest runs: quick, full or release")
 set(tiers quick full release)
@@ -35,7 +36,8 @@ endif()
 # anel_test(NAME [TIER full|release] [SANITIZED] [ASAN] [TSAN] [COMPILES] [LOCK RESOURCE] [NEEDS TARGET...]
 #           [PACKAGES NAME...] [COMMAND WORD...])
 #
-# Registers FOLDER.NAME, with its tier as a label. Without a COMMAND it runs NAME_test.py or NAME_test.sh of the folder.
+# Registers FOLDER.NAME, such as store.erase.interruptions, with its tier as a label. Without a COMMAND it runs
+# NAME_test.py or NAME_test.sh of the folder.
 #   TIER       `quick` if none is named; `file`: it is in no tier, and NAME is its whole name, the path of its file
 #   SANITIZED  `release` also runs it with the address sanitizer and with the thread sanitizer
 #   ASAN, TSAN `full` already runs it with that sanitizer
@@ -46,7 +48,6 @@ endif()
 function(anel_test name)
   cmake_parse_arguments(PARSE_ARGV 1 test "SANITIZED;ASAN;TSAN;COMPILES" "TIER;LOCK" "NEEDS;PACKAGES;COMMAND")
   file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
-  string(REGEX REPLACE "^(integration/|verification/)?(process/[^/]+|[^/]+).*" "\\2" folder ${folder})
   string(REPLACE / . folder ${folder})
   if(ANEL_SANITIZE AND NOT test_SANITIZED)
     return()
@@ -102,6 +103,32 @@ function(anel_test name)
     ENVIRONMENT "ANEL_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};DEV_NO_INSTALL=1;PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${python_path}")
 endfunction()
 
+set(in_memory ${CMAKE_CURRENT_SOURCE_DIR}/support/in_memory.sh)
+
+# anel_unit_program(NAME PATH... USES LIBRARY...)
+#
+# A program of Boost.Test. A folder stands for the *_test.cpp files directly in it. Each of those is also registered under
+# its own path, in no tier, for `./dev test FILE`.
+function(anel_unit_program name)
+  cmake_parse_arguments(PARSE_ARGV 1 unit "" "" USES)
+  list(TRANSFORM unit_UNPARSED_ARGUMENTS APPEND /*_test.cpp REGEX "^([.]|[^.]*)$")
+  file(GLOB sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${unit_UNPARSED_ARGUMENTS})
+  add_executable(${name} ${sources})
+  target_link_libraries(${name} PRIVATE unit_main ${unit_USES})
+  # In a unity build, g++ treats source files as headers, and would warn about fixtures in anonymous namespaces.
+  target_compile_options(${name} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
+  anel_compile(test ${name})
+  if(NOT name MATCHES "ledger|store|replication|signing")
+    unset(in_memory)
+  endif()
+  list(FILTER sources INCLUDE REGEX "_test[.]cpp$")
+  foreach(file ${sources})
+    cmake_path(ABSOLUTE_PATH file NORMALIZE)
+    cmake_path(RELATIVE_PATH file BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
+    anel_test(${file} TIER file COMMAND ${in_memory} $<TARGET_FILE:${name}> -- ${file})
+  endforeach()
+endfunction()
+
 # What any script may use: all that is installed, and the node with fail points.
 add_custom_target(product)
 add_dependencies(product programs failing_aneld)
@@ -120,6 +147,10 @@ anel_profile(test -O0 <boost/test/unit_test.hpp> <boost/test/data/test_case.hpp>
 target_link_libraries(profile_test PRIVATE Boost::unit_test_framework)
 
 # In a new build tests begin in this order, so folders with long tests come first.
-foreach(folder support/fail_points compose nats verification integration unit process traces simulation bench)
+file(GLOB_RECURSE folders CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */CMakeLists.txt)
+list(TRANSFORM folders REPLACE "/?CMakeLists.txt" "")
+list(PREPEND folders compose store/replication chaos docs)
+list(REMOVE_DUPLICATES folders)
+foreach(folder ${folders})
   add_subdirectory(${folder})
 endforeach()

@@ -4,9 +4,9 @@
   ./dev test full       that, each real part once, lint, and the unit tests and hostile input with sanitizers
   ./dev test release    that, the other Debian, sanitizers, models, mutants, fuzzers and campaigns; see --part
 
-Names after the tier choose tests: `unit` is all unit tests, `process.ring.lifecycle` is one test, `asan:unit.core` is one with the
-address sanitizer, and `asan:` is all of those.
-A path chooses the tests in a test file or folder, or the tests of a source file or folder, such as ring/ledger.
+Names after the tier choose tests: `store` is all tests in tests/store, `programs.aneld.lifecycle` is one test,
+`asan:ring.core.unit` is one with the address sanitizer, and `asan:` is all of those.
+A path chooses the tests in a test file or folder. Those of a source, such as store/erase, are at the same path below tests/.
 A test that is named runs whatever its tier is. Only what the chosen tests need is installed and built.
 
 Exit codes: 0 no test failed, 1 a test or the build failed, or --strict met a skip, 2 usage, 130 interrupted.
@@ -43,10 +43,10 @@ PRESETS = {"": "release", "asan:": "asan", "tsan:": "tsan"}
 # What `full` adds, in parts. .ci/run runs the first two, and the others are jobs of .github/workflows/ci.yml.
 FULL_PARTS = {
     "asan": ["asan:"],
-    "smoke": ["compose.demo", "nats.failover", "page.browser", "chaos.processes", "interop.python_faults",
-              "interop.producer_Python", "interop.reader", "interop.node", "compatibility.releases", "layout.layering",
-              "install.git_url", "new_code.planted", "process.keys.other_machine", "nats.logins", "page.token",
-              "process.keys.local_users"],
+    "smoke": ["chaos.processes", "client.node", "client.producer_Python", "client.python.python_faults", "client.reader",
+              "compatibility.releases", "compose.demo", "layout.layering", "new_code.planted", "programs.aneld.page.browser",
+              "programs.aneld.page.token", "programs.package.install.git_url", "store.keys.local_users",
+              "store.keys.other_machine", "store.replication.failover", "store.replication.logins"],
     "tsan": ["tsan:"],
     "lint": ["layout.lint", "layout.style"],
     "others": [],  # all tests that no other part names
@@ -56,46 +56,22 @@ PARTS = {
     "compose": ["compose.audit", "compose.sidecars", "compose.campaign", "compose.share", "compose.secure",
                 "compose.three_machines", "compose.quick_start.classic_store"],
     "images": ["compose.quick_start.from_sources"],
-    "kubernetes": ["kubernetes"],
-    "nats": ["nats"],
-    "power": ["kernels.power_campaign", "kernels.power_nats", "kernels.io_errors", "kernels.shares"],
-    "chaos": ["chaos", "unit", "process", "simulation.many_large_rings", "simulation.more_months_of_one_epoch",
-              "simulation.only_faults"],
+    "kubernetes": ["compose.kubernetes"],
+    "nats": ["store.replication", "store.keys"],
+    "power": ["ring.ledger.kernels"],
+    "chaos": ["chaos", "ring.ledger.unit", "ring.ledger.fencing", "store.backup", "store.repair",
+              "simulation.many_large_rings", "simulation.more_months_of_one_epoch", "simulation.only_faults"],
     **{f"simulation-{number}": [f"simulation.campaign.{number}"] for number in (1, 2)},
     **{f"mutants-{number}": [f"mutants.all.{number}"] for number in (1, 2, 3, 4, 5)},
-    "model": ["model"],
+    "model": ["ring.model"],
     "fuzz": ["fuzz"],
-    "programs": ["package", "interop", "docs", "bench", "compatibility"],
-    "newest": ["install"],
-    "other-debian": ["systems.other_debian"],
-    "conda": ["systems.conda"],
-    "dist": ["dist"],
+    "programs": ["programs.package.systemd", "client", "store.signing", "docs", "bench", "compatibility"],
+    "newest": ["programs.package.install"],
+    "other-debian": ["programs.package.systems.other_debian"],
+    "conda": ["programs.package.systems.conda"],
+    "dist": ["programs.package.dist"],
     "asan": ["asan:"],
     "tsan": ["tsan:"],
-}
-# The tests of each source folder, the closest ones first. A path counts for the longest entry that contains it. A feature
-# also has the tests unit.FEATURE and process.FEATURE, if they exist.
-FEATURES = "features"
-TESTS_OF_SOURCES = {
-    "ring/core": "unit.core traces unit simulation chaos process.ring bench nats compatibility",
-    "ring/ledger": "unit.ledger unit simulation kernels process",
-    "ring/transport": "unit.transport process.ring process.client chaos compatibility",
-    "ring/driver": "simulation process.ring chaos nats",
-    "ring/example": "process.ring.small_node",
-    "programs/aneld": "process.ring unit process.client chaos compatibility",
-    "programs/shared/settings": "unit.transport process.ring.configuration docs.reference",
-    "programs/anel": "process.cli install.manual",
-    "programs/package": "package compose.quick_start",
-    FEATURES: "chaos.operator",
-    f"{FEATURES}/monitoring": "page nats.probes",
-    f"{FEATURES}/replication": "simulation nats compatibility compose.three_machines",
-    "common": "unit.common unit interop install process.client",
-    "common/files": "unit.ledger unit simulation kernels process",
-    "client": "unit.client interop install process.client",
-    "client/tools": "unit.client unit.follow process.client docs",
-    "compose": "compose",
-    "compose/kubernetes": "kubernetes",
-    "docs": "docs",
 }
 FOR_TESTS = ("ANEL_SEED", "ANEL_TURNS", "ANEL_WERROR", "ANEL_ENGINE_DIR", "ANEL_REWRITE", "ANEL_POWER_CUT_SAMPLES")
 
@@ -163,27 +139,17 @@ def select(known, names, tiers, is_strict):
     return {test: labels for test, labels in known.items() if test in chosen}
 
 
-def names_for_folder_of_tests(known, path):
-    """A test's name starts with its folder, as `anel_test` in tests/CMakeLists.txt derives it."""
-    groups = ("integration", "verification")
-    parts = [part for part in path.parts[1:] if part not in groups]
-    if not parts:
-        return [name for folder in sorted((ROOT / path).glob("*/"))
-                for name in names_for_folder_of_tests(known, folder.relative_to(ROOT))]
-    depth = 2 if parts[0] in ("unit", "process") else 1
-    names = (".".join(parts[:length]) for length in range(depth, 0, -1))
-    return [name for name in names if any(is_chosen(test, [name]) for test in known)][:1]
+def name_of_folder(known, path):
+    """The name of the tests at this path below tests/, or else of those in the nearest folder above it."""
+    names = (".".join(path.parts[:length]) for length in range(len(path.parts), 0, -1))
+    return next((name for name in names if any(test.startswith(name + ".") for test in known)), None)
 
 
-def names_for_source(path):
-    """The tests of a source file or folder, the closest ones first."""
-    around = [folder for folder in TESTS_OF_SOURCES if path.is_relative_to(folder)]
-    names = TESTS_OF_SOURCES[max(around, key=len)].split() if around else []
-    if path.parent.is_relative_to(FEATURES):
-        feature = path.relative_to(FEATURES).parts[0]
-        return [f"unit.{feature}", f"process.{feature}", *names]
-    inner = {*map(pathlib.Path, TESTS_OF_SOURCES), *(folder.relative_to(ROOT) for folder in (ROOT / FEATURES).glob("*/"))}
-    return names + [name for folder in sorted(inner) if path in folder.parents for name in names_for_source(folder)]
+def folders_of_store_in(path):
+    """The folders of store/ that the sources at this path include. A command is tested with the code that does its work."""
+    sources = (ROOT / path).rglob("*.[ch]pp") if (ROOT / path).is_dir() else [ROOT / path]
+    return {pathlib.Path(folder) for source in sources
+            for folder in re.findall(r'#include "(store/\w+)/', source.read_text(encoding="utf-8", errors="replace"))}
 
 
 def tests_of_path(known, path, tiers):
@@ -191,17 +157,15 @@ def tests_of_path(known, path, tiers):
     tests of a source run whatever their tier is. @param path  relative to the repository's root"""
     if str(path) in known:
         return [str(path)]
-    if path.parts[:1] == ("tests",):
-        scripts = {test: labels for test, labels in known.items() if f"runs={path}" in labels}
-        if scripts:
-            lowest = next(tier for tier in TIERS if any(tier in labels for labels in scripts.values()))
-            return [test for test, labels in scripts.items() if labels & {lowest, *tiers}]
-        names = names_for_folder_of_tests(known, path)
-        return list(select(known, names, tiers, is_strict=False)) if names else []
-    names = [name for name in names_for_source(path) if any(is_chosen(test, [name]) for test in known)]
-    if not names:
+    if scripts := {test: labels for test, labels in known.items() if f"runs={path}" in labels}:
+        lowest = next(tier for tier in TIERS if any(tier in labels for labels in scripts.values()))
+        return [test for test, labels in scripts.items() if labels & {lowest, *tiers}]
+    closest = name_of_folder(known, path.relative_to("tests") if path.is_relative_to("tests") else path)
+    if not closest:
         return []
-    return list(select(known, names[:1], tiers, is_strict=False) | select(known, names, tiers, is_strict=True))
+    used = folders_of_store_in(path) if path.is_relative_to("programs") else []
+    names = [closest, *(name_of_folder(known, folder) for folder in used)]
+    return list(select(known, [closest], tiers, is_strict=False) | select(known, names, tiers, is_strict=True))
 
 
 def path_of(name):
@@ -425,7 +389,7 @@ def parse():
             parser.error(f"`{options.tier}` has no part '{options.part}'; its parts are {', '.join(parts)}")
         options.rest, options.names = True, parts[options.part]
     if options.repeat is not None and (options.repeat < 1 or not options.names):
-        parser.error("--repeat needs a count of 1 or more and the name of a test, as in: --repeat 20 process.ring.lifecycle")
+        parser.error("--repeat needs a count of 1 or more and the name of a test, as in: --repeat 20 programs.aneld.lifecycle")
     return options
 
 

@@ -1,6 +1,6 @@
 // A complete node of the ring. Start a few on one folder, send a message to any of them, and kill whichever you like:
 //
-//     ./dev test process.ring.small_node      # builds this program, and then kills it and freezes it
+//     ./dev test ring.example.small_node      # builds this program, and then kills it and freezes it
 //     mkdir data
 //     for port in 5001 5002 5003; do build/release/bin/small_node data $port & done
 //     python3 -c "import zmq; client = zmq.Context().socket(zmq.REQ); client.connect('tcp://127.0.0.1:5002')

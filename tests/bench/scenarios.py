@@ -37,27 +37,27 @@ class Scenario:
 
 
 COUNTS = "tests/bench/counts_test.py"
-GRAY = "tests/nats/gray_failures_test.py"
-OUTAGES = "tests/process/client/outages_test.py"
+GRAY = "tests/store/replication/gray_failures_test.py"
+OUTAGES = "tests/client/outages_test.py"
 NO_ACK, OUTAGE, NEXT_FREEZE = "seconds without an ack", "seconds after the outage", "seconds after the next freeze"
 
 SCENARIOS = [
     Scenario("switches-single", COUNTS, ["a_round_of_its_own"], {"switches for each message": 12}),
     Scenario("switches-batched", COUNTS, ["messages_in_batches"], {"switches for each message": 0.1}),
-    Scenario("revocation", "tests/process/keys/admission_test.py", [], {"seconds until the connection of a key ends": 1}),
-    Scenario("handshake", "tests/process/client/client_resources_test.py", ["a_failed_handshake"], {"seconds for a wait of 4 s": 8}),
-    Scenario("lazy-client", "tests/process/ring/hostile_input_test.py", ["never_reads"], {"seconds of the slowest push": 3}),
-    Scenario("health", "tests/process/monitoring/http_test.py", ["health_checks_stay_fast"],
+    Scenario("revocation", "tests/store/keys/admission_test.py", [], {"seconds until the connection of a key ends": 1}),
+    Scenario("handshake", "tests/client/client_resources_test.py", ["a_failed_handshake"], {"seconds for a wait of 4 s": 8}),
+    Scenario("lazy-client", "tests/ring/transport/hostile_input_test.py", ["never_reads"], {"seconds of the slowest push": 3}),
+    Scenario("health", "tests/programs/aneld/page/http_test.py", ["health_checks_stay_fast"],
              {"seconds of a health check beside 20 browsers": 1.5, "seconds of a health check after unfinished requests": 3}),
-    Scenario("long-epoch", "tests/process/ring/journal_test.py", [], {"seconds until a node is back": 10}),
+    Scenario("long-epoch", "tests/ring/ledger/journal_test.py", [], {"seconds until a node is back": 10}),
     # The limit is half of the default token timeout.
-    Scenario("largest-round", "tests/process/ring/large_messages_test.py", ["token_timeout"], {"seconds of the largest round": 0.15}),
+    Scenario("largest-round", "tests/ring/core/large_messages_test.py", ["token_timeout"], {"seconds of the largest round": 0.15}),
     Scenario("outage-all", OUTAGES, ["all_nodes_freeze", "file_system_freezes"], {OUTAGE: 3, NEXT_FREEZE: 4}),
     Scenario("outage-one", OUTAGES, ["stays_frozen"], {OUTAGE: 4, NEXT_FREEZE: 4}),
     Scenario("outage-loop", OUTAGES, ["event_loop"], {OUTAGE: 3}),
     Scenario("outage-packets", OUTAGES, ["packets_are_dropped"], {OUTAGE: 5, NEXT_FREEZE: 4}),
-    Scenario("partition", "tests/verification/chaos/partition_test.py", [], {NO_ACK: 8, "view changes meanwhile": 2}),
-    Scenario("nats-leader", "tests/nats/failover_test.py", ["loses_its_leader"],
+    Scenario("partition", "tests/chaos/partition_test.py", [], {NO_ACK: 8, "view changes meanwhile": 2}),
+    Scenario("nats-leader", "tests/store/replication/failover_test.py", ["loses_its_leader"],
              {"view changes while the servers elect a leader": 1}),
     Scenario("nats-routes", GRAY, ["an_isolated_nats", "cannot_reach_each_other"], {NO_ACK: 20}),
     Scenario("nats-clock", GRAY, ["clock_steps_back"], {"seconds without an ack after the freeze": 5}),

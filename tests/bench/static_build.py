@@ -13,7 +13,7 @@ ONE_CLIENT = {"kind": "library", "clients": 1}
 
 
 def static_programs(folder):
-    from tests.integration.dist import artefacts  # it needs dpkg, unlike the other benchmarks
+    from tests.programs.package.dist import artefacts  # it needs dpkg, unlike the other benchmarks
     try:
         return artefacts.extract_programs(artefacts.NATIVE, folder)
     except AssertionError as missing:

@@ -4,7 +4,7 @@
 # demo must survive accidents with that file. Its image has NATS only if the user asks for it.
 #
 #   demo_test.sh BIN_DIR               the programs of BIN_DIR put into the image (target `prebuilt`)
-#   demo_test.sh BIN_DIR --chaos ARGS  chaos alone, with these arguments of tests/verification/chaos/chaos.py
+#   demo_test.sh BIN_DIR --chaos ARGS  chaos alone, with these arguments of tests/chaos/chaos.py
 #
 # Exit code 77: no Docker engine answers and we may not start one. Takes down whatever it started, and only that.
 set -euo pipefail
@@ -83,7 +83,7 @@ chaos() {
         /usr/bin/python3 -c 'from tests.support.ports import free_ports; print(*free_ports(5))')
     files+=(-f "$here/chaos.yml")
     up "${nodes[@]}"
-    ANEL_BIN=$programs /usr/bin/python3 "$root/tests/verification/chaos/chaos.py" --project "$project" --folder "$stage" "$@" || {
+    ANEL_BIN=$programs /usr/bin/python3 "$root/tests/chaos/chaos.py" --project "$project" --folder "$stage" "$@" || {
         touch "$stage/keep"
         ring logs --no-color -t >"$stage/nodes.log" 2>&1 || true
         fail "chaos; the run's folder is kept: $stage"
@@ -202,7 +202,7 @@ pushes "after following the advice"
 down
 may_exit="11 12"
 find "$ANEL_SHARED_DATA" -mindepth 1 -delete
-tar -xzf "$root/tests/integration/compatibility/early/3-classic.tar.gz" \
+tar -xzf "$root/tests/compatibility/early/3-classic.tar.gz" \
     -C "$ANEL_SHARED_DATA" --strip-components=2 ./data
 up
 wait_until "$healthy_within" "the nodes go on with an old ledger" nodes_have_stopped 11

@@ -124,7 +124,7 @@ engine_micromamba_image() {
 engine_bootstrap() {
     local release=$1 archive=$2 folder result=0
     mkdir -p "${archive%/*}" && folder=$(mktemp -d "$engine_dir/image.XXXXXX") || return
-    "$engine_root/tests/integration/systems/bare_root.sh" "$release" "$folder" &&
+    "$engine_root/tests/programs/package/systems/bare_root.sh" "$release" "$folder" &&
         tar -C "$folder" --exclude='./var/cache/apt/*' --exclude='./var/lib/apt/lists/*' --exclude='./usr/share/doc/*' \
             --exclude='./usr/share/man/*' --exclude='./usr/share/locale/*' -cf "$archive.$$" . &&
         mv "$archive.$$" "$archive" || result=$?

@@ -19,7 +19,7 @@ skip() { echo "skipped: $*" >&2; exit 77; }
 if [ $$ -ne 1 ]; then
     [ "$(id -u)" -eq 0 ] || skip "only root can start a Docker engine"
     "$root/dev" install docker latest_docker
-    "$root/tests/integration/systems/unpack.sh" "$engine" sid docker.io containerd
+    "$root/tests/programs/package/systems/unpack.sh" "$engine" sid docker.io containerd
     [ -x "$clients/bin/docker" ] || command -v micromamba >/dev/null || skip "micromamba is not installed"
     [ -x "$clients/bin/docker" ] ||
         micromamba create -qy -p "$clients" -c conda-forge docker-compose=5.5.1 docker-buildx=$buildx docker-cli=29.5.2 ||

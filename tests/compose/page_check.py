@@ -4,7 +4,7 @@ import subprocess
 import sys
 import urllib.parse
 
-from tests.integration.page.browser import Browser
+from tests.programs.aneld.page.browser import Browser
 
 link, container = sys.argv[1:]
 with Browser() as browser:

@@ -98,7 +98,7 @@ page_of_node_1_goes_on_without_node_0() {
 follows_the_assignment() {
     tail -n +1 -F shared_data/output.txt >"$stage/seen" 2>/dev/null &
     local tail=$!
-    timeout 400 /usr/bin/python3 "$root/tests/integration/docs/tutorial.py" assignment.md bash >"$log" 2>&1 ||
+    timeout 400 /usr/bin/python3 "$root/tests/docs/tutorial.py" assignment.md bash >"$log" 2>&1 ||
         { tail -n 60 "$log"; fail "docs/start/assignment.md"; }
     wait_until 60 "the last message of the assignment is missing" grep -q "while one sleeps" "$stage/seen"
     kill "$tail"

@@ -38,5 +38,5 @@ if docker logs "$sidecar" 2>&1 | grep 'possible loss'; then fail "the sidecar su
 down
 say "sidecars: each line once, while a sidecar and a node were killed and the logs were rotated"
 
-ANEL_BIN=$programs /usr/bin/python3 "$root/tests/integration/docs/recipes_test.py" --verbose Docker || fail "the recipes for docker logs"
+ANEL_BIN=$programs /usr/bin/python3 "$root/tests/docs/recipes_test.py" --verbose Docker || fail "the recipes for docker logs"
 say "passed"

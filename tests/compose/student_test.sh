@@ -73,7 +73,7 @@ touch "$stage/up"
 spelling="docker compose"
 ! command -v docker-compose >/dev/null || spelling=docker-compose
 ports="s,//127.0.0.1:5001,//127.0.0.1:$ANEL_HOST_PORT_1,; s,//127.0.0.1:5003,//127.0.0.1:$ANEL_HOST_PORT_3,"
-timeout 900 /usr/bin/python3 "$root/tests/integration/docs/tutorial.py" assignment.md \
+timeout 900 /usr/bin/python3 "$root/tests/docs/tutorial.py" assignment.md \
     sh -c "sed -u 's/docker compose/$spelling/g; $ports' | bash" >"$stage/tutorial.log" 2>&1 ||
     { tail -n 60 "$stage/tutorial.log"; fail "the assignment with $spelling"; }
 all_is_hers shared_data

@@ -11,7 +11,7 @@ import subprocess
 
 from tests.nats.cluster import NatsCluster, NatsRing, find_server
 from tests.support.process import BINARIES, skip_file  # noqa: F401
-from tests.verification.chaos.network import enter, run
+from tests.chaos.network import enter, run
 
 MACHINES = 3
 TUNNELS = "/dev/net/tun"

@@ -2,5 +2,5 @@
 
 CTest and `./dev` put the repository and client/python on PYTHONPATH. To run a test file by hand, do the same:
 
-    PYTHONPATH=$PWD:$PWD/client/python /usr/bin/python3 tests/process/ring/lifecycle_test.py
+    PYTHONPATH=$PWD:$PWD/client/python /usr/bin/python3 tests/programs/aneld/lifecycle_test.py
 """

@@ -10,7 +10,7 @@ import subprocess
 from tests.support.harness import REPOSITORY, TIMEOUT, skip_file, wait_until
 
 TOOLS = REPOSITORY / "build" / "tools"
-UNPACK = REPOSITORY / "tests" / "integration" / "systems" / "unpack.sh"
+UNPACK = REPOSITORY / "tests/programs/package/systems/unpack.sh"
 VERSION = "1.34"
 
 

@@ -15,7 +15,7 @@ release=$(. /etc/os-release && echo "$VERSION_CODENAME")
 mkdir -p "$work" "$dist"
 
 say() { printf '== %s\n' "$*"; }
-unpack() { "$root/tests/integration/systems/unpack.sh" "$@"; }
+unpack() { "$root/tests/programs/package/systems/unpack.sh" "$@"; }
 
 # Runs a command, and shows what it printed only if it fails.
 quietly() {

@@ -1,4 +1,0 @@
-# What users install and read: packages, client libraries, the status page, the documentation, and earlier releases.
-foreach(folder package interop compatibility docs page install systems dist kubernetes)
-  add_subdirectory(${folder})
-endforeach()

@@ -1,4 +1,0 @@
-# Tests of `anel erase`.
-anel_test(erase SANITIZED)
-anel_test(interruptions TIER full PACKAGES strace)
-anel_test(erased_audit TIER full SANITIZED PACKAGES python3-cryptography python3-zstandard)

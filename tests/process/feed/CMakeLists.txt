@@ -1,2 +1,0 @@
-# Tests of the feed.
-anel_test(feed SANITIZED)

@@ -1,7 +1,0 @@
-# Tests of signed heads, proofs, excerpts and reports.
-set(excerpt ${python} ${CMAKE_CURRENT_SOURCE_DIR}/excerpt_test.py --verbose)
-anel_test(sign SANITIZED)
-anel_test(report SANITIZED)
-anel_test(excerpt TIER full SANITIZED COMMAND ${excerpt} Excerpts Classic)
-anel_test(excerpt_forgeries TIER full SANITIZED PACKAGES python3-cryptography python3-zstandard COMMAND ${excerpt} Forgeries)
-anel_test(tampering TIER full SANITIZED)

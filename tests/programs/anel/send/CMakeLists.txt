@@ -1,0 +1,10 @@
+# Tests of `anel send`.
+anel_test(unit TIER full SANITIZED ASAN TSAN COMMAND unit_programs -- tests/programs/anel/send/)
+anel_test(plain_sockets SANITIZED)
+anel_test(resume SANITIZED)
+anel_test(send SANITIZED NEEDS senders)
+anel_test(text_input SANITIZED)
+anel_test(follow_log TIER full SANITIZED)
+anel_test(resume_syscalls TIER full PACKAGES strace)
+anel_test(rsyslog_push TIER full PACKAGES rsyslog libczmq4)
+anel_test(send_outage TIER full)

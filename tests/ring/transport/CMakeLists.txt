@@ -1,0 +1,10 @@
+# Tests of the wire format, and of the sockets on the loopback interface.
+anel_unit_program(unit_transport . no_handshake_limit.cpp random_messages.cpp USES ring_transport ${CMAKE_DL_LIBS})
+anel_test(unit TIER full SANITIZED ASAN TSAN COMMAND unit_transport)
+anel_test(addresses SANITIZED)
+anel_test(heartbeats SANITIZED ASAN TSAN)
+anel_test(hostile_input SANITIZED ASAN)
+anel_test(link_ports SANITIZED)
+anel_test(namespaces TIER full SANITIZED PACKAGES iproute2)
+anel_test(narrow_lines TIER full PACKAGES iproute2)
+anel_test(no_ipv6 TIER full SANITIZED PACKAGES iproute2)

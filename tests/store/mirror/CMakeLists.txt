@@ -1,0 +1,2 @@
+# Tests of `anel mirror`.
+anel_test(mirror SANITIZED)

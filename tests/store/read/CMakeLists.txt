@@ -1,0 +1,13 @@
+# Tests of reading and forwarding messages.
+anel_test(unit SANITIZED ASAN TSAN COMMAND ${in_memory} $<TARGET_FILE:unit_store> -- tests/store/read/)
+anel_test(nats TIER full)
+anel_test(count SANITIZED)
+anel_test(forward SANITIZED)
+anel_test(gaps SANITIZED)
+anel_test(json_events SANITIZED)
+anel_test(named_readers SANITIZED NEEDS reader_driver)
+anel_test(positions SANITIZED)
+anel_test(terminal)
+anel_test(read SANITIZED)
+anel_test(reader_locks TIER full SANITIZED)
+anel_test(slow_reading TIER full SANITIZED)
