@@ -121,7 +121,7 @@ extern "C" int accept4(int listener, sockaddr* address, socklen_t* length, int f
 
 namespace anel {
 
-Handover::Handover(zmq::socket_t& socket) {
+ConnectionHandover::ConnectionHandover(zmq::socket_t& socket) {
     std::array<int, 2> ends{};
     if (::socketpair(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0, ends.data()) != 0) throw zmq::error_t{};
     sender_ = Descriptor{ends[0]};
@@ -129,6 +129,6 @@ Handover::Handover(zmq::socket_t& socket) {
     socket.bind("tcp://127.0.0.1:0");           // the address is not used
 }
 
-void Handover::pass(const Descriptor& connection) const { Parcel{}.send(sender_.get(), connection.get()); }
+void ConnectionHandover::pass(const Descriptor& connection) const { Parcel{}.send(sender_.get(), connection.get()); }
 
 }  // namespace anel

@@ -8,10 +8,10 @@
 namespace anel {
 
 /// Gives a ZeroMQ socket TCP connections that we have accepted ourselves. It treats them like those of its own port.
-class Handover {
+class ConnectionHandover {
 public:
     /// Takes the place of bind(). Throws zmq::error_t.
-    explicit Handover(zmq::socket_t& socket);
+    explicit ConnectionHandover(zmq::socket_t& socket);
 
     /// Passes on a duplicate of the connection. Thread-safe. It blocks while libzmq has hundreds of them left to take.
     /// If it fails, the peer sees a connection that closes before the handshake, and tries again.

@@ -92,7 +92,7 @@ public:
     }
 
 private:
-    static std::unexpected<Error> trailing() { return bad("unexpected bytes after the request"); }
+    [[gnu::noinline]] static std::unexpected<Error> trailing() { return bad("unexpected bytes after the request"); }
 
     Result<void> read_client_id() {
         const auto client_id = reader_.text(1, limits::client_id_bytes_max);
@@ -236,21 +236,24 @@ private:
         return *count;
     }
 
-    /// All calls in this function are inlined, because a node validates millions of messages per second.
+    /// All calls in this function are inlined, because a node validates millions of messages per second. Those that
+    /// describe an error must be `noinline`, or the compiler would try to inline all of std::format.
     [[gnu::flatten]] Result<void> check_messages(std::uint32_t count) {
         for (std::uint32_t index = 0; index < count; ++index) {
-            const auto of_message = [&](std::string_view part) { return std::format("{} of message {}", part, index); };
-            if (!reader_.array(2, 2))
-                return reader_.wrong(std::format("message {}", index), "an array [timestamp, payload]");
-            if (!reader_.timestamp()) return reader_.wrong(of_message("timestamp"), "a 64-bit number");
+            if (!reader_.array(2, 2)) return wrong_in_message("", index, "an array [timestamp, payload]");
+            if (!reader_.timestamp()) return wrong_in_message("timestamp of ", index, "a 64-bit number");
             const auto payload = reader_.text();
-            if (!payload) return reader_.wrong(of_message("payload"), "str or bin");
+            if (!payload) return wrong_in_message("payload of ", index, "str or bin");
             if (payload->size() > limits_->message_bytes) return too_large(*payload, index);
         }
         if (!reader_.done()) return trailing();
         return {};
     }
-    std::unexpected<Error> too_large(std::string_view payload, std::uint32_t index) {
+    [[gnu::noinline]] std::unexpected<Error> wrong_in_message(std::string_view part, std::uint32_t index,
+                                                              std::string_view allowed) {
+        return reader_.wrong(std::format("{}message {}", part, index), allowed);
+    }
+    [[gnu::noinline]] std::unexpected<Error> too_large(std::string_view payload, std::uint32_t index) {
         if (sequence_.value != 0) sequence_.value += index;  // a keyed push has no client sequences
         return bad(std::format("the message has {} bytes; the limit is {}", payload.size(), limits_->message_bytes),
                    ErrorCode::too_large);

@@ -50,34 +50,6 @@ Result<FieldConditions> read_conditions(FieldReader& reader) {
     return conditions;
 }
 
-Result<void> check_filter_limits(const FilterOptions& filter) {
-    const auto refuse = [](std::string why) {
-        return failure(ErrorCode::malformed, "the filter has " + std::move(why));
-    };
-    std::size_t patterns = 0;
-    std::size_t bytes = 0;
-    for (const auto* list : {&filter.texts, &filter.excluded_texts, &filter.clients, &filter.excluded_clients}) {
-        const bool has_ids = list == &filter.clients || list == &filter.excluded_clients;
-        patterns += list->size();
-        for (const auto& pattern : *list) {
-            if (pattern.empty()) return refuse("an empty pattern");
-            if (has_ids && pattern.find('\0') != pattern.npos)
-                return refuse("a client pattern with a NUL byte; use ? to match that byte");
-            bytes += pattern.size();
-        }
-    }
-    for (const auto& [field, values] : filter.conditions) {
-        ANEL_TRY(check_event_field(field));
-        patterns += values.size();
-        for (const auto& value : values) bytes += field.size() + value.size();
-    }
-    if (patterns > limits::filter_patterns_max)
-        return refuse(std::format("{} patterns; the limit is {}", patterns, limits::filter_patterns_max));
-    if (bytes > limits::filter_bytes_max)
-        return refuse(std::format("{} bytes of patterns; the limit is {}", bytes, limits::filter_bytes_max));
-    return {};
-}
-
 Bytes encode_search(const FeedSearch& search) {
     const auto& filter = search.filter;
     std::vector<std::vector<Binary>> pairs;
@@ -352,6 +324,34 @@ Result<FeedAnswer> decode_feed_answer(BytesView frame) {
     if (!answer || !reader.skip(later) || !reader.done())
         return bad_frame("invalid feed response; is this the node's ANEL_FEED_PORT?");
     return std::move(*answer);
+}
+
+Result<void> check_filter_limits(const FilterOptions& filter) {
+    const auto refuse = [](std::string why) {
+        return failure(ErrorCode::malformed, "the filter has " + std::move(why));
+    };
+    std::size_t patterns = 0;
+    std::size_t bytes = 0;
+    for (const auto* list : {&filter.texts, &filter.excluded_texts, &filter.clients, &filter.excluded_clients}) {
+        const bool has_ids = list == &filter.clients || list == &filter.excluded_clients;
+        patterns += list->size();
+        for (const auto& pattern : *list) {
+            if (pattern.empty()) return refuse("an empty pattern");
+            if (has_ids && pattern.find('\0') != pattern.npos)
+                return refuse("a client pattern with a NUL byte; use ? to match that byte");
+            bytes += pattern.size();
+        }
+    }
+    for (const auto& [field, values] : filter.conditions) {
+        ANEL_TRY(check_event_field(field));
+        patterns += values.size();
+        for (const auto& value : values) bytes += field.size() + value.size();
+    }
+    if (patterns > limits::filter_patterns_max)
+        return refuse(std::format("{} patterns; the limit is {}", patterns, limits::filter_patterns_max));
+    if (bytes > limits::filter_bytes_max)
+        return refuse(std::format("{} bytes of patterns; the limit is {}", bytes, limits::filter_bytes_max));
+    return {};
 }
 
 }  // namespace anel

@@ -8,9 +8,9 @@ anel_module(anel_commands . EXCEPT ${with_all_commands} doctor/check_ledger.cpp 
             USES programs_shared anel_client common_http prometheus-cpp::core ZLIB::ZLIB PkgConfig::zstd)
 
 # Both define check_ledger(), and the program gets one of them.
-anel_module(anel_no_nats doctor/no_nats.cpp USES programs_shared)
+anel_module(anel_no_nats doctor/no_nats.cpp USES programs_shared anel_client)
 if(with_nats)
-  anel_module(anel_nats doctor/check_ledger.cpp USES programs_shared store_nats)
+  anel_module(anel_nats doctor/check_ledger.cpp USES programs_shared anel_client store_nats)
 endif()
 
 add_executable(anel ${with_all_commands})

@@ -119,7 +119,7 @@ private:
 
 int main(int argc, char** argv) {
     if (argc != 3) {
-        print_error("usage: bench_events COUNT DAY\n");
+        anel::print_error("usage: bench_events COUNT DAY\n");
         return 2;
     }
     const std::uint64_t count = std::stoull(argv[1]);

@@ -74,7 +74,7 @@ public:
         std::fflush(stdout);
     }
     [[nodiscard]] std::string for_parent() const {
-        auto text = std::format("{} {}\n", failed_, join(struck_, " "));
+        auto text = std::format("{} {}\n", failed_, anel::join(struck_, " "));
         for (const auto& [name, count] : counts_) text += std::format("{} {}\n", count, name);
         return text;
     }
@@ -216,12 +216,12 @@ int run_long_epoch(const Options& options) {
 int tell_story(const Options& options) {
     const auto verdict = run_story(options.story, options.seed, print_line);
     if (verdict.ok()) return 0;
-    print_error("simulate: {}; the stories are: {}\n", verdict.broken, join(story_names(), ", "));
+    anel::print_error("simulate: {}; the stories are: {}\n", verdict.broken, anel::join(story_names(), ", "));
     return 1;
 }
 
 int refuse(const std::string& why) {
-    print_error("simulate: {}\n", why);
+    anel::print_error("simulate: {}\n", why);
     return 2;
 }
 

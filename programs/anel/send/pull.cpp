@@ -179,7 +179,7 @@ struct PullPort {
     zmq::context_t context;
     zmq::socket_t socket{context, zmq::socket_type::pull};
     PullGuard guard{context, socket};
-    std::optional<Handover> handover;
+    std::optional<ConnectionHandover> handover;
     std::optional<Acceptor> acceptor;
 
     /// Closes a stranger's connection before the handshake, so its PUSH socket keeps its messages, and tries again.

@@ -36,8 +36,8 @@ private:
     Socket socket_;
     bool readable_ = false;
     std::atomic<std::uint64_t> connections_ = 0;
-    std::optional<Handover> to_served_;
-    std::optional<Handover> to_refused_;
+    std::optional<ConnectionHandover> to_served_;
+    std::optional<ConnectionHandover> to_refused_;
     std::optional<GuardedPort> guarded_;
     Acceptor acceptor_;  ///< declared last because its thread uses the other members
 };

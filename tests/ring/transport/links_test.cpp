@@ -97,12 +97,12 @@ std::uint16_t port_of(const std::string& address) {
 }
 
 /// A TCP connection that does not speak ZeroMQ, until the end of its scope.
-struct Stranger {
+struct Intruder {
     int number = socket(AF_INET, SOCK_STREAM, 0);
-    explicit Stranger(std::uint16_t port) { BOOST_REQUIRE(testing::connects(number, port)); }
-    Stranger(const Stranger&) = delete;
-    Stranger& operator=(const Stranger&) = delete;
-    ~Stranger() { close(number); }
+    explicit Intruder(std::uint16_t port) { BOOST_REQUIRE(testing::connects(number, port)); }
+    Intruder(const Intruder&) = delete;
+    Intruder& operator=(const Intruder&) = delete;
+    ~Intruder() { close(number); }
     void say(std::string_view text) const { BOOST_REQUIRE_GT(send(number, text.data(), text.size(), MSG_NOSIGNAL), 0); }
 };
 
@@ -220,14 +220,14 @@ BOOST_AUTO_TEST_CASE(a_failed_connection_attempt_is_reported_as_a_dropped_link) 
 BOOST_AUTO_TEST_CASE(intruders_that_connect_and_disconnect_do_not_break_a_link) {
     const auto address = there.bind(LinkId{1}, "127.0.0.1");
     for (int count = 0; count < 5; ++count) {
-        const Stranger stranger{port_of(address)};
+        const Intruder stranger{port_of(address)};
         stranger.say("GET / HTTP/1.0\r\n\r\n");
     }
     here.connect(LinkId{2}, address);
     here.send(LinkId{2}, hello);
     BOOST_REQUIRE(until([&] { return !at_there.empty(); }));
     for (int count = 0; count < 20; ++count) {
-        const Stranger stranger{port_of(address)};
+        const Intruder stranger{port_of(address)};
         stranger.say(std::string(1000, static_cast<char>(count)));
         take_turns_for(10ms);
     }
@@ -244,7 +244,7 @@ BOOST_AUTO_TEST_CASE(a_flood_of_intruders_does_not_disconnect_a_busy_nodes_peer)
     here.connect(LinkId{2}, address);
     here.send(LinkId{2}, hello);
     BOOST_REQUIRE(until([&] { return !at_there.empty(); }));
-    std::list<Stranger> crowd;
+    std::list<Intruder> crowd;
     for (int count = 0; count < 60; ++count) crowd.emplace_back(port_of(address));
     testing::wait_until([&] { return guard.counters().refused >= 60 - 16; });
     here.send(LinkId{2}, HopAck{Epoch{3}, Hop{1}});
@@ -263,7 +263,7 @@ BOOST_AUTO_TEST_CASE(intruders_from_the_peers_own_address_do_not_disconnect_the_
     const sockaddr_in elsewhere{AF_INET, 0, {htonl(INADDR_LOOPBACK + 1)}, {}};
     BOOST_REQUIRE(bind(low[0].get(), reinterpret_cast<const sockaddr*>(&elsewhere), sizeof elsewhere) == 0);
     BOOST_REQUIRE(testing::connects(low[0].get(), port_of(address)));
-    std::list<Stranger> crowd;
+    std::list<Intruder> crowd;
     for (int count = 0; count < 30; ++count) crowd.emplace_back(port_of(address));
     BOOST_REQUIRE(until([&] { return guard.counters().refused > 0; }));
     here.send(LinkId{2}, HopAck{Epoch{3}, Hop{1}});

@@ -67,7 +67,7 @@ BOOST_AUTO_TEST_CASE(an_exact_cell_begins_no_formula_and_gives_its_bytes_back) {
         BOOST_TEST(!std::regex_search(row, formula), row);
         row += ",next";
         std::string_view rest = row;
-        BOOST_TEST(anel::command::take_exact_cell(rest).value() == bytes);
+        BOOST_TEST(anel::take_exact_cell(rest).value() == bytes);
         BOOST_TEST(rest == ",next");
     }
 }

@@ -9,7 +9,6 @@
 #include "tests/support/temporary_folder.hpp"
 
 using namespace anel;
-using namespace anel::command;
 
 BOOST_AUTO_TEST_SUITE(export_folder)
 

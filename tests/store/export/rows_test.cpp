@@ -7,7 +7,6 @@
 #include "ring/core/output_format.hpp"
 
 using namespace anel;
-using namespace anel::command;
 using namespace std::string_literals;
 
 BOOST_AUTO_TEST_SUITE(rows)

@@ -4,8 +4,10 @@
 #include <bit>
 #include <boost/test/unit_test.hpp>
 #include <format>
+#include <ranges>
 #include <span>
 
+#include "common/text/concat.hpp"
 #include "store/signing/audit_paths.hpp"
 
 BOOST_AUTO_TEST_SUITE(merkle_tree)
@@ -16,7 +18,7 @@ using namespace std::string_view_literals;
 namespace {
 
 std::string hex(const Hash& hash) {
-    return join(
+    return anel::join(
         hash | std::views::transform([](auto byte) { return std::format("{:02x}", static_cast<unsigned>(byte)); }), "");
 }
 

@@ -10,7 +10,7 @@ namespace {
 [[maybe_unused]] const bool armed = [] {
     const char* text = std::getenv("ANEL_FAIL_POINTS");
     if (const auto done = anel::fail_points::arm(text == nullptr ? "" : text); !done) {
-        print_error("failing_aneld: {}\n", done.error().message());
+        anel::print_error("failing_aneld: {}\n", done.error().message());
         std::_Exit(2);
     }
     return true;

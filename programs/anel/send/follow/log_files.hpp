@@ -56,7 +56,7 @@ enum class Recheck {
 };
 
 /// The state kept between turns while a file is in the `skipping`, `verifying` or `matching` phase.
-struct Search {
+struct OriginSearch {
     std::optional<LineReader> reader{};
     bool is_whole = false;                        ///< the file is an archive and is known to be complete
     std::uint64_t archive_bytes = 0;              ///< the uncompressed size of the archive so far
@@ -81,7 +81,7 @@ struct FollowedFile {
     FollowTime due_at = never;  ///< when the file gets its next turn
     bool holds_back = false;    ///< newer files of the series must wait, because this one may have unsent lines
     Recheck recheck = Recheck::nothing;
-    Search search{};
+    OriginSearch search{};
     std::optional<LineReader> reader{};  ///< positioned after the sent data, once that position is known
 
     [[nodiscard]] std::string name() const { return file.path.string(); }
