@@ -94,7 +94,6 @@ target_include_directories(anel_flags INTERFACE ${PROJECT_SOURCE_DIR})
 # The client library needs none of these.
 if(ANEL_PROGRAMS)
   find_package(nlohmann_json REQUIRED)
-  find_package(tsl-robin-map REQUIRED)  # a hash set without an allocation for each word
   find_package(Boost CONFIG REQUIRED COMPONENTS program_options)  # and Beast, which is header-only
   find_package(OpenSSL 3 REQUIRED)  # TLS, SHA-256 and Ed25519
   find_package(prometheus-cpp CONFIG REQUIRED COMPONENTS core)

@@ -21,7 +21,6 @@ dependencies:
   - libboost-devel
   - prometheus-cpp
   - nlohmann_json
-  - tsl_robin_map
   - isa-l
   - xxhash
   - openssl

@@ -58,7 +58,7 @@ RUN apt-get update \
     && apt-get install -y --no-install-recommends libc6-dev binutils ninja-build pkg-config libzmq3-dev cppzmq-dev \
         libmsgpack-cxx-dev libboost-dev libboost-program-options-dev \
         nlohmann-json3-dev libxxhash-dev prometheus-cpp-dev libssl-dev libzstd-dev \
-        zlib1g-dev libisal-dev robin-map-dev \
+        zlib1g-dev libisal-dev \
     && rm -rf /var/lib/apt/lists/*
 # Debian's compiler and CMake are too old.
 COPY --from=micromamba /bin/micromamba /usr/local/bin/

@@ -7,7 +7,7 @@
 set(for_every_build replication/engine_address.cpp replication/replica/replica_folder.cpp)
 anel_module(store read search retention keys verify repair mirror export signing backup erase ${for_every_build}
             HOT read search export UNITS 2
-            USES ring_ledger ring_transport common_json OpenSSL::Crypto PkgConfig::xxhash tsl::robin_map)
+            USES ring_ledger ring_transport common_json OpenSSL::Crypto PkgConfig::xxhash)
 
 # The replicated ledger. The simulator runs it without NATS.
 set(needs_libnats replication/nats replication/replica/own_log.cpp)

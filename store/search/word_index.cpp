@@ -3,11 +3,12 @@
 #include "store/search/word_index.hpp"
 
 #include <fcntl.h>
-#include <tsl/robin_set.h>
 
 #include <algorithm>
 #include <bit>
 #include <format>
+#include <memory_resource>
+#include <unordered_set>
 
 #include "common/base/random_number.hpp"
 #include "common/files/io/bytes.hpp"
@@ -51,7 +52,14 @@ struct HashOfKey {
     std::uint64_t factor = random_number() | 1U;
     std::size_t operator()(WordKey key) const { return key * factor >> 32U; }
 };
-using KeySet = tsl::robin_set<WordKey, HashOfKey>;
+using KeySet = std::pmr::unordered_set<WordKey, HashOfKey>;
+
+/// The keys of one block. They come from an arena, because an allocation for each would slow indexing down.
+struct BlockKeys {
+    explicit BlockKeys(std::size_t expected) { set.reserve(2 * expected); }
+    std::pmr::monotonic_buffer_resource arena;
+    KeySet set{&arena};
+};
 
 /// Calls `each(byte, mask)` for every Bloom filter bit that represents `key`. The bits are chosen by double hashing
 /// (Kirsch and Mitzenmacher, 2006).
@@ -252,7 +260,7 @@ ReadResult<std::uint32_t> make_word_index(FolderReader& reader, std::uint64_t fi
     const Sequence last = reader.manifest().after(file).base_sequence;
     ANEL_TRY(take(bytes_of(*header)));
     std::uint32_t crc = crc32c(bytes_of(*header).subspan(sizeof header->crc));
-    KeySet keys;
+    std::optional<BlockKeys> keys{std::in_place, 0};
     std::size_t text_bytes = 0;
     for (Cursor cursor{{header->ledger}, {header->base_sequence}, 0}; cursor.sequence < last;) {
         if (!should_continue()) return read_failure(ReadFault::shutting_down, "cancelled by shutdown");
@@ -260,13 +268,13 @@ ReadResult<std::uint32_t> make_word_index(FolderReader& reader, std::uint64_t fi
         if (batch.rounds.empty())
             return read_failure(ReadFault::unreadable, "a compressed file has more text than the ledger accounts for");
         for (const auto& round : batch.rounds) {
-            ANEL_TRY(add_round(keys, round));
+            ANEL_TRY(add_round(keys->set, round));
             text_bytes += round.text.size();
             if (text_bytes < word_block_bytes && round.last() < last) continue;
-            const auto block = encode_block(keys, round);
+            const auto block = encode_block(keys->set, round);
             ANEL_TRY(take(block));
             crc = crc32c(block, crc);
-            keys.clear();
+            keys.emplace(keys->set.size());
             text_bytes = 0;
         }
         cursor = batch.next;

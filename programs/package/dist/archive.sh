@@ -7,7 +7,7 @@ prefix=$sysroot/usr/local
 
 # Libraries that Debian ships as static archives or headers. They are those of this machine's release.
 packaged=(libc6-dev libssl-dev libsodium-dev libzstd-dev zlib1g-dev libxxhash-dev
-    libboost-dev libboost-program-options-dev libmsgpack-cxx-dev nlohmann-json3-dev robin-map-dev)
+    libboost-dev libboost-program-options-dev libmsgpack-cxx-dev nlohmann-json3-dev)
 # The other libraries are built from Debian 13's source packages, in this order. Debian's static libzmq needs Kerberos,
 # which has no static build, and Debian has no static ISA-L.
 compiled=(zeromq3 cppzmq prometheus-cpp nats.c libisal)

@@ -6,7 +6,7 @@ root=$(readlink -f "$(dirname "${BASH_SOURCE[0]}")/../../../..")
 tools=$root/build/tools/newest build=$root/build/newest
 
 [ -x "$tools/bin/cmake" ] || micromamba create -qy -p "$tools" -c conda-forge gxx cmake pkg-config zeromq cppzmq \
-    nlohmann_json tsl_robin_map msgpack-cxx libboost-devel isa-l xxhash zstd zlib openssl prometheus-cpp || {
+    nlohmann_json msgpack-cxx libboost-devel isa-l xxhash zstd zlib openssl prometheus-cpp || {
     echo "skipped: the libraries cannot be had with micromamba" >&2
     exit 77
 }
