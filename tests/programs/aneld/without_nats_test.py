@@ -32,7 +32,7 @@ class WithoutNats(unittest.TestCase):
 
     def test_the_doctor_fails_with_the_same_hint_and_hides_the_password(self):
         done = self.run_program("anel", "doctor", ".", **LEDGER)
-        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertEqual(done.returncode, 3, done.stderr)
         self.assertIn(HINT, done.stdout)
         self.assertNotIn("secret", done.stdout + done.stderr)
 
