@@ -171,7 +171,7 @@ services:
   gateway:
     <<: *client
     profiles: [gateway]
-    # The complete image. Like each overlay, it has its own name for it, because they may be built at the same time.
+    # The image with NATS. Like each overlay, it has its own name for it, because they may be built at the same time.
     image: ${ANEL_IMAGE:-localhost/anel-gateway:local}
     build: {context: .., dockerfile: compose/Dockerfile, target: "${ANEL_BUILD_TARGET:-runtime}", args: [ANEL_DEBIAN]}
     command: [anel, gateway, --bind, "*", --tokens, /etc/gateway/tokens, --nodes, "cluster_sync_1:5001,cluster_sync_2:5002,cluster_sync_3:5003,cluster_sync_4:5004,cluster_sync_5:5005"]

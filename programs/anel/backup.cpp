@@ -1,6 +1,5 @@
 // `anel backup` copies a whole ledger, even while the ring is running.
 // `anel migrate` copies a stopped ring's ledger once for each destination machine.
-
 #include <format>
 #include <memory>
 #include <print>

@@ -1,6 +1,5 @@
 // `anel completion`: prints a completion script for a shell. It is generated from the definition of the command line,
 // so it is always up to date.
-
 #include <format>
 #include <memory>
 #include <print>

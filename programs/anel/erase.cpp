@@ -38,10 +38,6 @@
 namespace anel::command {
 namespace {
 
-// Stores the record of an erasure through the ring, and has the ring rotate its output.
-
-// The options of `anel erase`.
-
 struct EraseFlags {
     std::string folder;
     std::vector<std::string> sequences;
@@ -55,6 +51,8 @@ struct EraseFlags {
     double timeout_s = 30;
     bool yes = false;
 };
+
+// Stores the record of an erasure through the ring, and has the ring rotate its output.
 
 std::unexpected<ReadError> not_recorded(const client::ClientError& error) {
     return read_failure(ReadFault::unreadable, "cannot store the record of the erasure: " + to_text(error));

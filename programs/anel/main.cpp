@@ -1,5 +1,4 @@
 // `anel`: the command-line tool for a ring.
-
 #include "common/base/print_error.hpp"
 #include "programs/anel/command_line.hpp"
 #include "programs/anel/commands.hpp"

@@ -1,5 +1,4 @@
 // `anel mirror`: keeps a copy of the output in another folder.
-
 #include <memory>
 
 #include "common/base/print_error.hpp"

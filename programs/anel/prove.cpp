@@ -1,5 +1,4 @@
 // `anel prove`: prints the proof that one message is in a signed tree, or that a head extends an older one.
-
 #include <format>
 #include <memory>
 #include <print>

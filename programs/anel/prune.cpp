@@ -1,5 +1,4 @@
 // `anel prune`: applies retention manually.
-
 #include <chrono>
 #include <format>
 #include <memory>

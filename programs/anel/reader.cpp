@@ -1,5 +1,4 @@
 // `anel reader`: shows and removes the named readers of a data folder.
-
 #include <algorithm>
 #include <format>
 #include <memory>

@@ -1,5 +1,4 @@
 // `anel repair` fixes a data folder that was modified externally, or accepts the folder as it is.
-
 #include <memory>
 #include <print>
 

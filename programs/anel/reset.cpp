@@ -1,5 +1,4 @@
 // `anel reset`: removes a ledger with all its output, so that the next node starts afresh.
-
 #include <algorithm>
 #include <format>
 #include <functional>

@@ -1,5 +1,4 @@
 // `anel settings`: shows and changes how a ledger rotates, retains and compresses its output.
-
 #include <format>
 #include <memory>
 #include <print>

@@ -11,7 +11,6 @@
 // starts at byte 7300, the size of output.txt. Bytes 7000 to 7300 are saved (output/discarded_text.hpp), and then
 // overwritten with spaces. The copy must be durable before segment 9 exists, because from then on any node may write the
 // spaces. They must not be written earlier, because another node could still create that segment, with other offsets.
-
 #include <algorithm>
 #include <cerrno>
 #include <format>

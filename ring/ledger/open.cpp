@@ -1,5 +1,4 @@
 // Opens or creates the ledger in a data folder, and validates it.
-
 #include <format>
 
 #include "common/files/data_folder/errors.hpp"

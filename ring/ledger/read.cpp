@@ -1,6 +1,5 @@
 // Reads the rounds that a starting or lagging node has missed. If the journal no longer contains those rounds, reading
 // starts from a checkpoint.
-
 #include <algorithm>
 #include <format>
 

@@ -1,5 +1,4 @@
-// Tracks this node's advertised address. A container's address can change when it rejoins its network, so the address
-// is resolved again for every new link.
+// Finds out this machine's address.
 #pragma once
 
 #include <memory>
@@ -11,6 +10,9 @@
 #include "ring/transport/sockets.hpp"
 
 namespace anel {
+
+// Tracks this node's advertised address. A container's address can change when it rejoins its network, so the address
+// is resolved again for every new link.
 
 class OwnHost {
 public:

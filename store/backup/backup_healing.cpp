@@ -1,5 +1,4 @@
 // Finds missing or damaged files in a backup, and heals them from the source, as `anel repair --from` would.
-
 #include <algorithm>
 #include <format>
 #include <set>

@@ -1,5 +1,4 @@
 // Checks that the ledger has the history of a reader's cursor (docs/internals/design.md, promise S7).
-
 #include <format>
 
 #include "store/read/folder_reader.hpp"

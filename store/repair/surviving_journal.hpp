@@ -1,5 +1,4 @@
-// Reads what is still intact in a damaged journal. Every header and every record has its own checksum, so damage to one
-// does not hide the others.
+// Finds what has survived of a damaged ledger.
 #pragma once
 
 #include <list>
@@ -10,6 +9,9 @@
 #include "ring/ledger/output/output_reader.hpp"
 
 namespace anel {
+
+// Reads what is still intact in a damaged journal. Every header and every record has its own checksum, so damage to one
+// does not hide the others.
 
 /// A record whose header is intact.
 struct SurvivingRecord {

@@ -1,5 +1,4 @@
-// Tracks deleted files that are still open. They continue to use disk space, so a reader can prevent retention from
-// freeing it.
+// Gets the disk space of deleted files back.
 #pragma once
 
 #include <cstdint>
@@ -12,6 +11,9 @@
 #include "common/files/io/folder.hpp"
 
 namespace anel {
+
+// Tracks deleted files that are still open. They continue to use disk space, so a reader can prevent retention from
+// freeing it.
 
 /// Deletes rotated files, and keeps track of them until their space is freed.
 class RemovedFiles {

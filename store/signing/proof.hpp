@@ -1,4 +1,4 @@
-// An inclusion proof for one message, as specified by c2sp.org/tlog-proof. The `extra` field contains the message.
+// The proofs that signed heads allow.
 #pragma once
 
 #include <optional>
@@ -9,6 +9,8 @@
 #include "store/signing/head_list.hpp"
 
 namespace anel::signing {
+
+// An inclusion proof for one message, as specified by c2sp.org/tlog-proof. The `extra` field contains the message.
 
 struct Proof {
     std::string leaf;         ///< the message as it appears in the output

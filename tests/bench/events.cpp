@@ -1,7 +1,6 @@
 // `bench_events COUNT DAY` prints one day of audit events as JSON lines, of about 750 bytes on average.
 // Three encoders have written them, so many have spaces or escapes. A few of the 200,000 users cause most of them.
 // The same arguments give the same events.
-
 #include <array>
 #include <bit>
 #include <cmath>

@@ -1,5 +1,4 @@
 // Runs the traces in tests/traces/readers on the C++ library.
-
 #include <format>
 
 #include "client/src/session/asker.hpp"

@@ -4,7 +4,6 @@
 // Thread 1 sends "1 0", "1 1", and so on. It prints a line for each message whose outcome is not Durable, and finally
 // "1 sent COUNT". Occasionally it pushes with a callback instead. The exit status is 1 if a callback ran on a sending
 // thread.
-
 #include <cstdio>
 #include <format>
 #include <print>

@@ -1,5 +1,4 @@
 // Runs the traces in tests/traces/sessions on the C++ library. The README in that folder explains their syntax.
-
 #include <format>
 
 #include "common/text/concat.hpp"

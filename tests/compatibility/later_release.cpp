@@ -6,7 +6,6 @@
 //   Otherwise it falls back to the current version.
 //
 // If LATER_DROPS_TODAY is set in its environment, it no longer speaks the current version.
-
 #include <algorithm>
 #include <atomic>
 #include <cstdlib>

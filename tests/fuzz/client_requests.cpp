@@ -1,5 +1,4 @@
 // Fuzzes sequences of client requests to a node, and the permission checks on them.
-
 #include <format>
 
 #include "common/files/io/bytes.hpp"

@@ -1,5 +1,4 @@
 // Performs the actions that a simulated node's core returns.
-
 #include <format>
 
 #include "ring/transport/wire_form.hpp"

@@ -1,5 +1,4 @@
 // Simulates a healthy ring that stays in one epoch for months, and checks that nothing grows except the output.
-
 #include <format>
 
 #include "tests/simulation/simulation.hpp"

@@ -1,5 +1,4 @@
 // Checks that the ring makes progress when every sync is slow, within the bounds in docs/internals/design.md, section 2.
-
 #include <format>
 
 #include "tests/simulation/simulation.hpp"

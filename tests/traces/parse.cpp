@@ -1,5 +1,4 @@
 // Parses a node's inputs from the trace language.
-
 #include <format>
 
 #include "tests/traces/terms.hpp"

@@ -8,7 +8,6 @@
 //   wait ms=300        time goes on; then the node is ticked as often as it asked for
 //   sleep ms=300       time goes on and the node does not run
 // ANEL_REWRITE=1 writes what really followed into the file.
-
 #include <cstdlib>
 #include <format>
 #include <fstream>

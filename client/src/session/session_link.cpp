@@ -1,5 +1,4 @@
 // The session's connection handling: hellos, sending, timeouts and failover.
-
 #include <algorithm>
 #include <format>
 

@@ -1,5 +1,4 @@
 // The session's handling of replies from nodes.
-
 #include <algorithm>
 #include <format>
 #include <string_view>

@@ -1,5 +1,4 @@
 // `anel export --heads`: copies the files of a period, and the signed heads that an audit of them needs.
-
 #include <algorithm>
 #include <format>
 #include <print>

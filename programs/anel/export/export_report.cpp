@@ -1,5 +1,4 @@
 // `anel export --heads` with a filter or `--csv`: writes the selected messages as CSV, and proves each of them.
-
 #include <format>
 #include <print>
 #include <span>

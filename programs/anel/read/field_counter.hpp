@@ -1,4 +1,4 @@
-// `--count-by`: counts the matches for each value of a field.
+// The sinks that count matches instead of printing them.
 #pragma once
 
 #include <format>
@@ -32,6 +32,8 @@ struct ValueCount {
 
 inline constexpr std::size_t counted_values_max = 2'000'000;
 inline constexpr std::size_t counted_bytes_max = 256 << 20;  ///< the size of all distinct values
+
+// `--count-by`: counts the matches for each value of a field.
 
 /// A message counts once for each of its distinct values, so a row has what `--where FIELD=VALUE -c` prints. The position
 /// moves only once the rows have been printed.

@@ -1,5 +1,4 @@
 // Reads the input of `anel send --resume`, which must start with the same bytes on every run.
-
 #include <format>
 #include <utility>
 

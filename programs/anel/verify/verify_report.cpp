@@ -1,5 +1,4 @@
 // Checks a report without the log: each proof must hold, and rows.csv must be what their messages give.
-
 #include <algorithm>
 #include <filesystem>
 #include <format>

@@ -1,5 +1,4 @@
 // `anel verify --public-key`: audits a folder or an excerpt against signed heads, or checks a proof.
-
 #include <algorithm>
 #include <filesystem>
 #include <format>

@@ -1,5 +1,4 @@
 // Applies a TextPlan.
-
 #include <algorithm>
 
 #include "common/files/data_folder/errors.hpp"

@@ -1,6 +1,5 @@
 // An index entry's own checksum shows that it is intact, but not that it is ours. The source may be a backup of a history
 // that was rolled back.
-
 #include "store/repair/healing/heal_steps.hpp"
 
 namespace anel {

@@ -25,12 +25,6 @@
 namespace anel {
 namespace {
 
-// Implements the replicated log as a NATS JetStream stream.
-//
-// Each append is conditional on the stream's last sequence number (the Nats-Expected-Last-Sequence header). We do not
-// set a message id for deduplication. The server checks the id before the condition, so it could report an append as a
-// duplicate even though the stored entry is different (seen with nats-server 2.10.27 and 2.15.1).
-
 // Reads a stream through a consumer that this class creates and renews. We avoid the ordered consumers in libnats,
 // because the library renews them on its own thread at unpredictable times.
 
@@ -72,6 +66,12 @@ private:
     std::uint64_t next_ = 1;
     std::uint64_t stream_end_ = 0;  ///< the stream has undelivered entries up to this position
 };
+
+// Implements the replicated log as a NATS JetStream stream.
+//
+// Each append is conditional on the stream's last sequence number (the Nats-Expected-Last-Sequence header). We do not
+// set a message id for deduplication. The server checks the id before the condition, so it could report an append as a
+// duplicate even though the stored entry is different (seen with nats-server 2.10.27 and 2.15.1).
 
 class NatsLog final : public ReplicatedLog {
 public:

@@ -1,5 +1,4 @@
 // Bulk load on Anel: each client posts messages through the library as fast as its window allows.
-
 #include <algorithm>
 #include <atomic>
 #include <iostream>

@@ -1,5 +1,4 @@
 // A client of Anel's HTTP gateway that posts one batch of lines per request over a keep-alive connection.
-
 #include <format>
 #include <stdexcept>
 

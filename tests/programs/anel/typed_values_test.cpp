@@ -1,5 +1,4 @@
 // Times, sizes and durations mean what their writer meant, or are refused.
-
 #include <boost/test/unit_test.hpp>
 #include <cstdlib>
 #include <ctime>

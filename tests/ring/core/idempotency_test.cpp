@@ -1,5 +1,4 @@
 // Tests requests with an idempotency key, and the table that remembers the keys.
-
 #include <format>
 
 #include "ring/core/token/results.hpp"

@@ -1,5 +1,4 @@
 // Tests clients that send plain text instead of msgpack. An OK reply must guarantee durability, just as an ack does.
-
 #include <array>
 #include <boost/test/data/test_case.hpp>
 #include <format>

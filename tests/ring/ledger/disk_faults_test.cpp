@@ -1,7 +1,6 @@
 // Fails each of the ledger's system calls with each possible error. The ledger must reject the operation, exit with a
 // reason, or postpone a checkpoint. It never reports data as durable after a failed sync, and everything else survives
 // a restart or a power cut.
-
 #include <atomic>
 #include <boost/test/unit_test.hpp>
 #include <cerrno>

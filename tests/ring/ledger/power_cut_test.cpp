@@ -1,6 +1,5 @@
 // The power fails at every possible point, and any subset of the unsynced data survives. No durable round may be lost,
 // moved, duplicated or changed, and the ledger must keep working.
-
 #include <boost/test/unit_test.hpp>
 #include <format>
 #include <fstream>

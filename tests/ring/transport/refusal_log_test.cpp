@@ -1,5 +1,4 @@
 // Every refused connection is counted, but each address is logged at most once a minute.
-
 #include <boost/test/unit_test.hpp>
 #include <format>
 #include <vector>

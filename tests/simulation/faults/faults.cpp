@@ -1,5 +1,4 @@
 // Injects random faults during the fault phase, and records their lasting effects so that heal() can undo them.
-
 #include <format>
 
 #include "tests/simulation/simulation.hpp"

@@ -1,5 +1,4 @@
 // The simulated operator restores backups, migrates ledgers, and applies the fixes that nodes suggest in fatal errors.
-
 #include <format>
 
 #include "store/backup/migrate.hpp"

@@ -1,5 +1,4 @@
 // Tracks the ledger's history as rounds are decided, and as power cuts or the operator roll them back.
-
 #include <format>
 
 #include "tests/simulation/judge/judge.hpp"

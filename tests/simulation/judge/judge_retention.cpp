@@ -1,6 +1,5 @@
 // Checks that retention deletes only files that exceed the folder's limits. Ages are measured by the simulation's
 // clock.
-
 #include <format>
 #include <set>
 

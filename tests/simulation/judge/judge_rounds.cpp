@@ -1,5 +1,4 @@
 // Checks each decided round: its numbering, its messages and their order, and its session changes.
-
 #include <algorithm>
 #include <format>
 #include <tuple>

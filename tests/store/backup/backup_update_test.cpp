@@ -1,6 +1,5 @@
 // `anel backup --update` must always leave a usable backup, even if it is interrupted. The backup can then be restored
 // or updated again, whatever the ring has done in the meantime.
-
 #include <boost/test/unit_test.hpp>
 #include <format>
 #include <set>

@@ -1,5 +1,4 @@
 // Arms the fail points listed in ANEL_FAIL_POINTS before the node's main() starts.
-
 #include <cstdlib>
 
 #include "common/base/print_error.hpp"

@@ -1,5 +1,4 @@
 // The saved state of a producer and of `anel send --resume`, which must survive a power cut.
-
 #include <boost/test/unit_test.hpp>
 #include <cerrno>
 #include <format>
