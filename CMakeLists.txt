@@ -95,6 +95,9 @@ target_include_directories(anel_flags INTERFACE ${PROJECT_SOURCE_DIR})
 if(ANEL_PROGRAMS)
   find_package(nlohmann_json REQUIRED)
   find_package(Boost CONFIG REQUIRED COMPONENTS program_options)  # and Beast, which is header-only
+  # Each shared library adds 5 % to the time that a short command takes. Debian has an archive of this one; conda-forge has not.
+  find_library(PROGRAM_OPTIONS_LIBRARY NAMES libboost_program_options.a boost_program_options
+               PATHS ${Boost_DIR}/../.. NO_DEFAULT_PATH NO_CMAKE_FIND_ROOT_PATH REQUIRED)
   find_package(OpenSSL 3 REQUIRED)  # TLS, SHA-256 and Ed25519
   find_package(prometheus-cpp CONFIG REQUIRED COMPONENTS core)
   find_path(ISAL_INCLUDE_DIR isa-l/crc.h REQUIRED)  # CRC32C

@@ -19,7 +19,7 @@ FROM base AS runtime-base
 RUN apt-get update \
     && apt-get install -y --no-install-recommends libzmq5 \
         '^libprometheus-cpp-core1[.][0-9]+$' libzstd1 libxxhash0 libisal2 \
-        '^libssl3(t64)?$' zlib1g '^libboost-program-options1[.][0-9.]+$' \
+        '^libssl3(t64)?$' zlib1g \
     && rm -rf /var/lib/apt/lists/*
 ARG UID=1000
 ARG GID=1000
