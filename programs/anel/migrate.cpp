@@ -4,7 +4,7 @@
 #include <memory>
 #include <print>
 
-#include "common/files/users/privilege.hpp"
+#include "common/files/users/permissions.hpp"
 #include "common/text/plural.hpp"
 #include "programs/anel/commands.hpp"
 #include "programs/anel/support/progress_line.hpp"
