@@ -130,7 +130,8 @@ if(NOT ANEL_PROGRAMS)
   return()
 endif()
 
-foreach(folder ring store programs/shared programs/aneld programs/anel)
+# Ninja compiles in this order. The largest units come first, so that no processor waits for one at the end.
+foreach(folder programs/anel store programs/aneld programs/shared ring)
   add_subdirectory(${folder})
 endforeach()
 

@@ -6,6 +6,7 @@ add_library(anel_client STATIC
   src/session/session_link.cpp src/session/session_replies.cpp)
 target_include_directories(anel_client PUBLIC include)
 target_link_libraries(anel_client PUBLIC anel_common Threads::Threads PRIVATE PkgConfig::zmq msgpack::cxx)
+target_compile_options(anel_client PRIVATE -include${PROJECT_SOURCE_DIR}/common/text/format_instance.hpp)
 
 # What users link: one archive, without our warnings and private headers.
 add_library(anel_library STATIC $<TARGET_OBJECTS:anel_client> $<TARGET_OBJECTS:anel_common>)

@@ -1,5 +1,5 @@
 // Shortens the build. Every file that calls std::format would compile the formatters of all built-in types, which takes
-// two to four seconds. With this in the precompiled headers, only format_instance.cpp does. libstdc++ declares the same
+// two to four seconds. The build includes this first, so only format_instance.cpp does. libstdc++ declares the same
 // for C++20, but not yet for C++23. The name is internal, so other releases do without it.
 #pragma once
 
