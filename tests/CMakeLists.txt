@@ -151,7 +151,7 @@ file(GLOB_RECURSE folders CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
 list(TRANSFORM folders REPLACE "/?CMakeLists.txt" "")
 set(of_store ${folders})
 list(FILTER of_store INCLUDE REGEX ^store)
-list(PREPEND folders compose store/replication chaos docs ${of_store})
+list(PREPEND folders compose store/replication chaos docs ring/transport ${of_store})
 list(REMOVE_DUPLICATES folders)
 foreach(folder ${folders})
   add_subdirectory(${folder})
