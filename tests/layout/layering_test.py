@@ -141,9 +141,9 @@ class Layering(unittest.TestCase):
         self.assertCountEqual(upward_includes(root), [f"{lower}/code.cpp includes {upper}/api.hpp"
                                                       for lower, upper in itertools.combinations(LAYERS, 2)])
 
-    def test_only_repair_uses_the_journal_directly(self):
+    def test_only_verify_and_repair_use_the_journal_directly(self):
         users = files_with(REPOSITORY, JOURNAL_WORDS, ["store", "programs", "client"])
-        self.assertEqual({"/".join(file.split("/")[:2]) for file in users}, {"store/repair"})
+        self.assertEqual({"/".join(file.split("/")[:2]) for file in users}, {"store/verify", "store/repair"})
 
     def test_the_store_uses_handles_instead_of_descriptors(self):
         self.assertNotEqual(files_with(REPOSITORY, DESCRIPTOR_WORDS, [FILES]), [])
