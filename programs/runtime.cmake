@@ -38,3 +38,6 @@ endif()
 set(own_runtime $ORIGIN/../lib/anel)
 list(APPEND CMAKE_BUILD_RPATH ${own_runtime})
 install(FILES ${copy} DESTINATION ${CMAKE_INSTALL_BINDIR}/../lib/anel COMPONENT programs)
+# The system's libgcc_s may also lack the floating-point conversions that std::format calls. This takes them from the compiler's
+# archive, which has no unwinder, so all libraries in the process still share the system's.
+string(APPEND CMAKE_CXX_STANDARD_LIBRARIES " -lgcc")
