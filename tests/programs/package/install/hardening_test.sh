@@ -16,6 +16,11 @@ for program in "$1"/{aneld,anel}; do
         echo "$program would load libraries from the current folder"
         exit 1
     fi
+    # Programs that bring their own libstdc++ must run with the libgcc_s of Debian 12.
+    if [ -d "$1/../lib/anel" ] && grep -E '@GCC_(1[3-9]|[2-9][0-9])[.]' <<<"$symbols"; then
+        echo "$program needs a newer libgcc_s than the system may have"
+        exit 1
+    fi
     for wanted in __stack_chk_fail _chk@; do
         grep -q -- "$wanted" <<<"$symbols" || { echo "$program never calls $wanted"; exit 1; }
     done
