@@ -217,7 +217,7 @@ pushes "after the rebuild"
 
 adds_the_gateway
 inside cluster_sync_1 anel backup /ring/shared_data /dev/shm/backup >/dev/null || fail "anel backup in the demo's image"
-if [ "$1" = --from-sources ] && [ -z "${ANEL_IMAGE_FILE:-}" ]; then # prebuilt and released programs always have NATS
+if [ "$programs" = --from-sources ] && [ -z "${ANEL_IMAGE_FILE:-}" ]; then # prebuilt and released programs always have NATS
     lacks_nats cluster_sync_1
     ANEL_BUILD_PROGRAMS=all build
     start
