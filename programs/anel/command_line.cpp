@@ -1,6 +1,9 @@
 #include "programs/anel/command_line.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <cerrno>
 #include <csignal>
 #include <cstdio>
 #include <format>
@@ -90,7 +93,11 @@ int dispatch(const std::vector<Command>& commands, int argc, char** argv) {
     if (!request) return report_usage(program, explain_usage(*command, request.error().message()));
     if (*request == Request::help) return print_help(commands, command->name);
     if (command->typed != nullptr) *command->typed = arguments;
-    return command->run();
+    const int exit_code = command->run();
+    // Without it, files seem to be missing.
+    if (exit_code != exit_success && ::access("/proc/self", F_OK) != 0 && errno == ENOENT)
+        print_error("{}: Anel reaches its files through /proc, which is missing: mount /proc\n", program);
+    return exit_code;
 }
 
 }  // namespace

@@ -10,10 +10,12 @@ from tests.support.readers import ANEL
 
 
 class NoProc(unittest.TestCase):
-    def test_a_command_works_without_proc(self):
+    def test_a_command_asks_for_proc_and_works_once_it_is_mounted(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
-        subprocess.run(["unshare", "--mount", "sh", "-c", 'mount -t tmpfs none /proc && "$@"', "sh", ANEL, "sign", "--new-key",
-                        "example.org/log", "--signing-key", "key"], cwd=folder, timeout=TIMEOUT, check=True)
+        script = 'mount -t tmpfs none /proc; "$@"; echo "exit code $?" >&2; mount -t proc proc /proc && "$@"'
+        done = subprocess.run(["unshare", "--mount", "sh", "-c", script, "sh", ANEL, "sign", "--new-key", "example.org/log",
+                               "--signing-key", "key"], cwd=folder, capture_output=True, text=True, timeout=TIMEOUT, check=True)
+        self.assertIn("anel sign: Anel reaches its files through /proc, which is missing: mount /proc\nexit code 1\n", done.stderr)
         self.assertIn("key", os.listdir(folder))
 
 
