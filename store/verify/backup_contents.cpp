@@ -115,8 +115,7 @@ Sequence start_of(const Folders& backup) {
 }  // namespace
 
 Result<BackupContents::Files> list_side_files(const Folders& backup) {
-    std::vector<std::string> names{"settings", "page.token", server_secret, server_public,
-                                   shared_keys_file};
+    std::vector<std::string> names{"settings", "page.token", server_secret, server_public, shared_keys_file};
     const auto clients = ANEL_TRY(clients_with_keys(backup));
     for (const auto& client : clients) names.push_back(std::format("{}/{}.key", clients_folder, client));
     const auto readers = ANEL_TRY(list_readers(backup));
