@@ -1,5 +1,7 @@
 #include "common/protocol/msgpack/field_reader.hpp"
 
+#include <array>
+#include <charconv>
 #include <cmath>
 #include <format>
 #include <msgpack.hpp>
@@ -13,6 +15,13 @@ constexpr double two_to_64 = 0x1p64;
 
 /// Returns false for NaN and infinity.
 bool is_whole(double value) { return std::trunc(value) == value && std::isfinite(value); }
+
+/// Uses an exponent only for a number with more digits than a double keeps.
+std::string whole_text(double value) {
+    std::array<char, 32> text;
+    const auto form = std::abs(value) < 1e16 ? std::chars_format::fixed : std::chars_format::scientific;
+    return {text.data(), std::to_chars(text.begin(), text.end(), value, form).ptr};
+}
 
 /// One value, or the header of an array or a map. It is a visitor for msgpack-c that stops the parser at once.
 struct ParsedValue : msgpack::null_visitor {
@@ -90,7 +99,7 @@ std::string describe(const ParsedValue& value) {
         case ValueType::negative: return std::to_string(static_cast<std::int64_t>(value.number));
         case ValueType::floating:
             if (!std::isfinite(value.real)) return "a float that is not finite";
-            return is_whole(value.real) ? std::format("{:.16g}", value.real) : "a float with a fraction";
+            return is_whole(value.real) ? whole_text(value.real) : "a float with a fraction";
         case ValueType::str: return std::format("a string of length {}", value.number);
         case ValueType::bin: return std::format("binary of length {}", value.number);
         case ValueType::extension: return "an extension";
