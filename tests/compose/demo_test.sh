@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Starts, stops and restarts the Compose demo. The nodes must become healthy, write a correct output.txt with the right
 # owner, stop within seconds with exit code 0, and append to the same file after the restart. Then the
-# demo must survive accidents with that file. Its image has NATS only if the user asks for it.
+# demo must survive accidents with that file.
 #
 #   demo_test.sh BIN_DIR               the programs of BIN_DIR put into the image (target `prebuilt`)
 #   demo_test.sh BIN_DIR --chaos ARGS  chaos alone, with these arguments of tests/chaos/chaos.py
@@ -217,12 +217,7 @@ pushes "after the rebuild"
 
 adds_the_gateway
 inside cluster_sync_1 anel backup /ring/shared_data /dev/shm/backup >/dev/null || fail "anel backup in the demo's image"
-if [ "$programs" = --from-sources ] && [ -z "${ANEL_IMAGE_FILE:-}" ]; then # prebuilt and released programs always have NATS
-    lacks_nats cluster_sync_1
-    ANEL_BUILD_PROGRAMS=all build
-    start
-fi
-has_nats cluster_sync_1
+has_nats cluster_sync_1 # prebuilt and released programs always have it
 stop
 
 # By the program in the image: it runs as the owner of the files, and where no host can see them as well.
