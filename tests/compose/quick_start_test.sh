@@ -122,7 +122,7 @@ adds_the_gateway
 page_of_node_1_goes_on_without_node_0
 press_ctrl_c
 if [ "$1" = --from-sources ]; then # the hint of a node without NATS
-    ANEL_BUILD_PROGRAMS=all docker compose build cluster_sync_1 >"$log" 2>&1 || { tail -n 40 "$log"; fail "the build with NATS"; }
+    ANEL_BUILD_PROGRAMS=all docker compose build >"$log" 2>&1 || { tail -n 40 "$log"; fail "the build with NATS"; }
     docker compose run --rm --no-deps -T cluster_sync_1 ldd /opt/anel/aneld >"$log" 2>&1
     grep -q 'libnats.* => /' "$log" || { cat "$log"; fail "ANEL_BUILD_PROGRAMS=all adds no NATS"; }
 fi
