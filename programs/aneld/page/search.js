@@ -436,6 +436,7 @@ at("more").addEventListener("click", () => showOlder(PAGE_MESSAGES));
 at("newer").addEventListener("click", () => showNewer(PAGE_MESSAGES));
 at("download").addEventListener("click", download);
 addEventListener("click", rememberPlace);
+addEventListener("token", () => start());
 addEventListener("popstate", ({ state }) => start(state));
 history.scrollRestoration = "manual";
 // A reload shows the newest messages instead.

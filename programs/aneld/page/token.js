@@ -19,20 +19,29 @@ function keepToken(token) {
     // The browser forbids storage, so the token lasts only as long as this page.
   }
 }
+/**
+ * Keeps a token that arrives after the page has loaded, and lets the page repeat its request.
+ * @param {string | null} token
+ */
+function receiveToken(token) {
+  keepToken(token);
+  if (token) dispatchEvent(new Event("token"));
+}
 /** A link arrives with the token in its fragment, which must not stay in the address bar. */
 function takeTokenOfLink() {
   const token = location.hash.match(/^#token=(.+)/)?.[1] ?? null;
   if (token) history.replaceState(null, "", location.pathname + location.search);
-  keepToken(token);
+  receiveToken(token);
 }
 takeTokenOfLink();
 addEventListener("hashchange", takeTokenOfLink);
 
-// A shared search usually opens in a new tab, so a tab without a token asks the others.
+// A shared search usually opens in a new tab, so a tab without a token asks the others. It waits briefly, to avoid showing
+// a refusal first. An answer that comes later still counts.
 const otherTabsAnswered = new Promise((resolve) => {
   tabs.addEventListener("message", ({ data }) => {
     if (!data && searchToken) tabs.postMessage(searchToken);
-    if (data && !searchToken) resolve(keepToken(data));
+    if (data && !searchToken) resolve(receiveToken(data));
   });
   if (!searchToken) tabs.postMessage(null);
   setTimeout(resolve, searchToken ? 0 : OTHER_TABS_MS);

@@ -62,6 +62,12 @@ class Token(unittest.TestCase):
         self.browser.browser_call("Target.createTarget", url=f"http://127.0.0.1:{self.ring.http[0]}/search?text=salary")
         wait_until(lambda: "search by address" in self.ring.log_tail(0), "the new tab has searched")
 
+    def test_a_search_is_repeated_when_another_tab_answers_late(self):
+        self.browser.open(f"http://127.0.0.1:{self.ring.http[0]}/search?text=salary")
+        self.browser.until("document.getElementById('problems')?.textContent.includes('anel status --search')", "the view has a hint")
+        self.browser.ask(f"new BroadcastChannel(TOKEN_KEY).postMessage('{self.ring.search_token()}')")
+        self.browser.until("document.getElementById('results').textContent.includes('salary')", "the view shows the result")
+
     def test_a_ring_with_keys_shows_text_only_with_a_link_also_after_a_failover(self):
         ring = self.enterContext(Ring(BINARIES, 3, http=True, keys=["alice"]))
         ring.wait_healthy()
