@@ -12,6 +12,7 @@
 #include <ranges>
 #include <string>
 #include <string_view>
+#include <type_traits>
 
 namespace anel {
 
@@ -28,6 +29,7 @@ namespace anel {
 /// Appends string literals and integers. This is for lines that run once per message, where std::format would take four
 /// times as long. It fills a buffer on the stack first, because that is much faster than appending each part.
 template <class... Parts>
+    requires((std::integral<Parts> || std::is_bounded_array_v<Parts>) && ...)
 void append_parts(std::string& text, const Parts&... parts) {
     constexpr std::size_t digits_max = 20;  // of a 64-bit integer, including a minus sign
     std::array<char, ((std::integral<Parts> ? digits_max : sizeof(Parts)) + ...)> buffer;
