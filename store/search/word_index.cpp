@@ -52,13 +52,13 @@ struct HashOfKey {
     std::uint64_t factor = random_number() | 1U;
     std::size_t operator()(WordKey key) const { return key * factor >> 32U; }
 };
-using KeySet = std::pmr::unordered_set<WordKey, HashOfKey>;
+using WordKeys = std::pmr::unordered_set<WordKey, HashOfKey>;
 
 /// The keys of one block. They come from an arena, because an allocation for each would slow indexing down.
 struct BlockKeys {
     explicit BlockKeys(std::size_t expected) { set.reserve(2 * expected); }
     std::pmr::monotonic_buffer_resource arena;
-    KeySet set{&arena};
+    WordKeys set{&arena};
 };
 
 /// Calls `each(byte, mask)` for every Bloom filter bit that represents `key`. The bits are chosen by double hashing
@@ -82,7 +82,7 @@ bool may_have(BytesView filter, const WordQuery& query) {
 }
 
 /// Returns a block's header, followed by the Bloom filter of its keys.
-Bytes encode_block(const KeySet& keys, const RoundText& last) {
+Bytes encode_block(const WordKeys& keys, const RoundText& last) {
     const std::size_t bytes = keys.size() * filter_bits_per_key / 8 + 8;
     Bytes block;
     ByteWriter{block}.number(BlockHeader{last.last().value, last.hash, bytes});
@@ -135,7 +135,7 @@ void append_client_keys(std::vector<WordKey>& keys, std::string_view id) {
     keys.push_back(key_of(id, KeyKind::client));
 }
 
-ReadResult<void> add_round(KeySet& block_keys, const RoundText& round) {
+ReadResult<void> add_round(WordKeys& block_keys, const RoundText& round) {
     std::vector<WordKey> keys;
     std::optional<std::string> client;
     WordScanner scanner;
