@@ -105,12 +105,12 @@ endfunction()
 
 set(in_memory ${CMAKE_CURRENT_SOURCE_DIR}/support/in_memory.sh)
 
-# anel_unit_program(NAME PATH... USES LIBRARY...)
+# anel_unit_program(NAME PATH... [IN_MEMORY] USES LIBRARY...)
 #
 # A program of Boost.Test. A folder stands for the *_test.cpp files directly in it. Each of those is also registered under
-# its own path, in no tier, for `./dev test FILE`.
+# its own path, in no tier, for `./dev test FILE`. With IN_MEMORY, those run on a file system in memory.
 function(anel_unit_program name)
-  cmake_parse_arguments(PARSE_ARGV 1 unit "" "" USES)
+  cmake_parse_arguments(PARSE_ARGV 1 unit IN_MEMORY "" USES)
   list(TRANSFORM unit_UNPARSED_ARGUMENTS APPEND /*_test.cpp REGEX "^([.]|[^.]*)$")
   file(GLOB sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${unit_UNPARSED_ARGUMENTS})
   add_executable(${name} ${sources})
@@ -118,7 +118,7 @@ function(anel_unit_program name)
   # In a unity build, g++ treats source files as headers, and would warn about fixtures in anonymous namespaces.
   target_compile_options(${name} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
   anel_compile(test ${name})
-  if(NOT name MATCHES "ledger|store|replication|signing")
+  if(NOT unit_IN_MEMORY)
     unset(in_memory)
   endif()
   list(FILTER sources INCLUDE REGEX "_test[.]cpp$")

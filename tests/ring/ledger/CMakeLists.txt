@@ -4,7 +4,7 @@ add_library(ledger_fixtures STATIC fixtures/expected_ledger.cpp fixtures/ledger_
 target_link_libraries(ledger_fixtures PUBLIC store fail_points simulated_disk Boost::unit_test_framework)
 anel_compile(test ledger_fixtures)
 
-anel_unit_program(unit_ledger . USES ledger_fixtures)
+anel_unit_program(unit_ledger . IN_MEMORY USES ledger_fixtures)
 set(ledger ${in_memory} $<TARGET_FILE:unit_ledger>)
 set(cases --run_test=!crashes:!power_cuts:!disk_faults)
 anel_test(unit SANITIZED ASAN TSAN COMMAND ${ledger} ${cases})

@@ -5,7 +5,7 @@ if(with_nats)
 endif()
 anel_unit_program(unit_replication diverged_log_test.cpp growing_timeout_test.cpp key_sync_test.cpp log_ledger_test.cpp
                   migrate_test.cpp refetch_test.cpp replica_startup_test.cpp
-                  ${with_libnats} USES store_replication ledger_fixtures $<TARGET_NAME_IF_EXISTS:store_nats>)
+                  ${with_libnats} IN_MEMORY USES store_replication ledger_fixtures $<TARGET_NAME_IF_EXISTS:store_nats>)
 anel_test(unit TIER full SANITIZED ASAN TSAN COMMAND ${in_memory} $<TARGET_FILE:unit_replication>)
 anel_test(failover TIER full PACKAGES nats-server)
 anel_test(server_settings TIER full)

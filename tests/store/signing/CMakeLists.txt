@@ -1,5 +1,5 @@
 # Tests of signed heads, proofs, excerpts and reports.
-anel_unit_program(unit_signing . USES store)
+anel_unit_program(unit_signing . IN_MEMORY USES store)
 anel_test(unit TIER full SANITIZED ASAN TSAN COMMAND ${in_memory} $<TARGET_FILE:unit_signing>)
 anel_test(go TIER release COMPILES PACKAGES go)  # Go is a large install
 anel_test(nats TIER full)
