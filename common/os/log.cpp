@@ -195,6 +195,12 @@ void write_log(LogLevel level, std::string_view format, std::format_args argumen
     else std::fputs((text + '\n').c_str(), stderr);
 }
 
+void log_new_warnings(std::span<const std::string> before, std::span<const std::string> active) {
+    for (const auto& line : active) {
+        if (!std::ranges::contains(before, line)) log_warning("{}", line);
+    }
+}
+
 void start_log(const std::string& level) {
     const auto* found = std::ranges::find(level_names, level, &LevelNames::setting);
     lowest_log_level = static_cast<std::size_t>(found - level_names.begin());

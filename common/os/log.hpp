@@ -2,16 +2,13 @@
 // timestamps, it starts with the priority instead (sd-daemon(3)).
 #pragma once
 
-#include <chrono>
-#include <cstdint>
 #include <format>
 #include <optional>
+#include <span>
 #include <string>
-#include <utility>
 
 #include "anel/ids.hpp"
 #include "common/base/exit_status.hpp"
-#include "common/base/instant.hpp"
 
 namespace anel {
 
@@ -40,6 +37,9 @@ void log_error(std::format_string<Args...> format, Args&&... args) {
     write_log(LogLevel::error, format.get(), std::make_format_args(args...));
 }
 
+/// Logs the active warnings that were not active before.
+void log_new_warnings(std::span<const std::string> before, std::span<const std::string> active);
+
 /// Starts the thread that writes the log. Until then, messages go directly to standard error, without a time or level.
 /// @param level  the minimum level to log: "debug", "info", "warn" or "error"
 void start_log(const std::string& level);
@@ -56,27 +56,5 @@ void finish_log(const std::string& last_line = {});
 
 /// Prints why the node is exiting, and returns the exit code. Works without start_log().
 int report_exit(const ExitStatus& status);
-
-// Rate-limits a log message to one line every few seconds.
-
-class LogLimit {
-public:
-    /// Returns the number of lines suppressed since the last one was logged, or nullopt if this line must be suppressed
-    /// too.
-    [[nodiscard]] std::optional<std::uint64_t> may_log(Instant now) {
-        if (logged_at_ && now - *logged_at_ < interval) {
-            ++held_back_;
-            return std::nullopt;
-        }
-        logged_at_ = now;
-        return std::exchange(held_back_, 0);
-    }
-
-private:
-    static constexpr std::chrono::seconds interval{5};
-
-    std::optional<Instant> logged_at_;
-    std::uint64_t held_back_ = 0;
-};
 
 }  // namespace anel

@@ -363,9 +363,7 @@ void Daemon::reload_keys() {
 void Daemon::nodes_changed() {
     notify_listeners();
     const auto logged = std::exchange(mismatches_, protocol_mismatches(nodes_.known()));
-    for (const auto& line : mismatches_) {
-        if (std::ranges::find(logged, line) == logged.end()) log_warning("{}", line);
-    }
+    log_new_warnings(logged, mismatches_);
 }
 
 bool Daemon::send_node_list(const Connection& client) {

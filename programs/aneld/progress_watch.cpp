@@ -79,9 +79,7 @@ void ProgressWatch::poll(const std::optional<ReplicaProgress>& replica) {
                         std::min(keys_.keys_max, keys_.keys_affordable),
                         keys_.keys_affordable < keys_.keys_max ? ", or raise ANEL_MEMORY_BYTES on all nodes" : ""));
     }
-    for (const auto& line : warnings_) {
-        if (std::ranges::count(before, line) == 0) log_warning("{}", line);
-    }
+    log_new_warnings(before, warnings_);
     if (warnings_.empty() && !before.empty()) log_info("all warnings about slowness and sessions have cleared");
 }
 

@@ -8,6 +8,7 @@
 #include <optional>
 #include <variant>
 
+#include "common/base/log_limit.hpp"
 #include "common/os/log.hpp"
 #include "common/os/worker.hpp"
 #include "ring/core/io.hpp"

@@ -9,9 +9,6 @@
 namespace anel {
 namespace {
 
-constexpr std::chrono::minutes searcher_logged_every{1};
-constexpr std::size_t searchers_logged_max = 100;
-
 /// Whether a search without Unicode tables would miss messages.
 bool needs_unicode(const FilterOptions& filter) {
     const auto is_not_ascii = [](const std::string& text) {
@@ -70,9 +67,7 @@ SearchThread::SearchThread(const std::filesystem::path& folder, const std::atomi
 }
 
 void SearchThread::submit(const std::string& who, Step step) {
-    const auto now = steady_now();
-    std::erase_if(logged_, [&](const auto& one) { return now - one.second >= searcher_logged_every; });
-    if (logged_.size() < searchers_logged_max && logged_.emplace(who, now).second) log_info("search by {}", who);
+    if (log_limit_.may_log(steady_now(), who)) log_info("search by {}", who);
     worker_.submit([this, step = std::move(step)] { step(folder_); });
 }
 

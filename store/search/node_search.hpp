@@ -4,8 +4,7 @@
 // so an abandoned search stops by itself, and any node can run the next step.
 #pragma once
 
-#include <map>
-
+#include "common/base/log_limit.hpp"
 #include "common/os/worker.hpp"
 #include "store/read/folder_reader.hpp"
 #include "store/search/chunk_search.hpp"
@@ -52,7 +51,7 @@ public:
     [[nodiscard]] std::size_t queued() const { return worker_.queued(); }
 
 private:
-    std::map<std::string, Instant> logged_;  ///< who was logged in the last minute, and when
+    LogLimit log_limit_{std::chrono::minutes{1}, 100};
     FolderSearch folder_;
     Worker worker_{"anel-search", [this] { folder_.close(); }};
 };

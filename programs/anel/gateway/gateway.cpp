@@ -17,6 +17,7 @@
 #include "common/http/message.hpp"
 #include "common/http/url.hpp"
 #include "common/os/address.hpp"
+#include "common/os/clock.hpp"
 #include "common/os/log.hpp"
 #include "common/protocol/certificate.hpp"
 #include "common/protocol/limits.hpp"
@@ -414,11 +415,7 @@ void Gateway::count_failed_handshake(const std::string& address, const std::stri
 }
 
 void Gateway::warn(const std::string& topic, const std::string& line) {
-    const auto now = std::chrono::steady_clock::now();
-    const auto [last, is_first] = logged_at_.try_emplace(topic, now);
-    if (!is_first && now - last->second < std::chrono::seconds{10}) return;
-    last->second = now;
-    log_warning("{}", line);
+    if (log_limit_.may_log(steady_now(), topic)) log_warning("{}", line);
 }
 
 }  // namespace anel::command

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/log_limit.hpp"
 #include "common/http/reloaded_file.hpp"
 #include "programs/anel/gateway/expander.hpp"
 #include "programs/anel/gateway/outbox.hpp"
@@ -84,7 +85,7 @@ private:
     std::map<int, std::uint64_t> answers_;  ///< response counts by HTTP status
     std::map<std::string, SenderCounters> senders_;
     std::uint64_t failed_handshakes_ = 0;
-    std::map<std::string, std::chrono::steady_clock::time_point> logged_at_;  ///< by topic
+    LogLimit log_limit_{std::chrono::seconds{10}};
 };
 
 }  // namespace anel::command

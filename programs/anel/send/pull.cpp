@@ -23,6 +23,7 @@
 #include "anel/client.hpp"
 #include "client/src/checks.hpp"
 #include "common/base/descriptor.hpp"
+#include "common/base/log_limit.hpp"
 #include "common/base/thread_name.hpp"
 #include "common/base/try.hpp"
 #include "common/os/acceptor.hpp"

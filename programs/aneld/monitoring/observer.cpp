@@ -178,7 +178,8 @@ void Observer::awake(Instant now) {
 }
 
 void Observer::log_if_slow(std::string_view what, Duration took, Instant now) {
-    if (took >= stall && slow_log_.may_log(now)) log_warning("slow storage: {} took {:.1f} s", what, seconds_in(took));
+    if (took >= stall && log_limit_.may_log(now, "slow"))
+        log_warning("slow storage: {} took {:.1f} s", what, seconds_in(took));
 }
 
 bool Observer::was_away(Epoch next) const {
@@ -377,19 +378,19 @@ void Observer::observe(const TransportCounters& counters, Instant now) {
     const auto& [links, control, clients, guard, connections] = counters;
     const auto refused = guard.refused - logged_.guard.refused;
     const auto cut = guard.cut - logged_.guard.cut;
-    if (refused + cut > 0 && guard_log_.may_log(now)) {
+    if (refused + cut > 0 && log_limit_.may_log(now, "guard")) {
         if (refused > 0)
             log_warning("too many connections on a port, so this node closed {} of them; it now has {}", refused,
                         plural(connections, "client"));
         if (cut > 0) log_warning("memory limit reached: closed all client and reader connections ({})", cut);
         logged_.guard = guard;
     }
-    if (clients.malformed != logged_.clients.malformed && dropped_log_.may_log(now)) {
+    if (clients.malformed != logged_.clients.malformed && log_limit_.may_log(now, "dropped")) {
         log_warning(
             "a client's message was refused because it has several frames; {} since this was last logged",
             plural(clients.malformed - std::exchange(logged_.clients.malformed, clients.malformed) - 1, "other"));
     }
-    if (clients.dropped_text != logged_.clients.dropped_text && unread_log_.may_log(now)) {
+    if (clients.dropped_text != logged_.clients.dropped_text && log_limit_.may_log(now, "unread")) {
         logged_.clients.dropped_text = clients.dropped_text;
         log_warning(
             "a plain-text client did not read its answers, so some of its messages may be lost. Use REQ and read each "
@@ -399,7 +400,7 @@ void Observer::observe(const TransportCounters& counters, Instant now) {
 
 void Observer::link_bind_failed(const Error& error, Instant now) {
     link_port_warning_ = std::format("node {} cannot join the ring, because {}", self_.value, error.message());
-    if (has_logged_link_port_ || !link_port_log_.may_log(now)) return;
+    if (has_logged_link_port_ || !log_limit_.may_log(now, "link port")) return;
     has_logged_link_port_ = true;
     log_warning("{}", *link_port_warning_);
 }

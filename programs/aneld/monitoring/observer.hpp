@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/log_limit.hpp"
 #include "common/base/result.hpp"
 #include "common/os/log.hpp"
 #include "programs/aneld/monitoring/histogram.hpp"
@@ -229,12 +230,8 @@ private:
     std::optional<Instant> lap_began_;
     std::deque<ViewSeen> views_;
     TransportCounters logged_;  ///< the value of each counter when it was last logged
-    LogLimit guard_log_;
-    LogLimit dropped_log_;
-    LogLimit unread_log_;
-    LogLimit refused_log_;
-    LogLimit slow_log_;
-    LogLimit link_port_log_;
+    LogLimit log_limit_;
+    LogLimit refused_log_;  ///< separate, because its lines say how many were suppressed
     std::optional<std::string> link_port_warning_;
     bool has_logged_link_port_ = false;         ///< the current warning is in the log
     std::string reason_;                        ///< the reason to log for the next view change

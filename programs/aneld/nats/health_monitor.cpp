@@ -48,9 +48,7 @@ void HealthMonitor::poll(const std::stop_token& stop) {
     }
     parts_.shown.update([this](ClusterHealth& shown) { shown = health_; });
     const auto warnings = health_.warnings();
-    for (const auto& line : warnings) {
-        if (std::ranges::find(before, line) == before.end()) log_warning("{}", line);
-    }
+    log_new_warnings(before, warnings);
     if (warnings.empty() && !before.empty()) log_info("all warnings about servers and other nodes have cleared");
 }
 

@@ -6,12 +6,13 @@
 
 #include <chrono>
 #include <cstdint>
-#include <map>
 #include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "common/base/log_limit.hpp"
+#include "common/os/clock.hpp"
 #include "ring/transport/counters.hpp"
 #include "ring/transport/mailbox.hpp"
 
@@ -21,17 +22,16 @@ namespace anel {
 /// server.
 class RefusalLog {
 public:
-    using Clock = std::chrono::steady_clock;
     using Reason = std::uint64_t RefusalCounters::*;
 
     /// Counts and logs a rejection. Logging is limited to one line per address per minute, and to ten addresses per
     /// minute.
     /// @param address  numeric, without a port
     /// @param why  the reason to log, which must not contain data from the peer
-    void add(Reason reason, std::string_view address, std::string_view why, Clock::time_point now = Clock::now());
+    void add(Reason reason, std::string_view address, std::string_view why, Instant now = steady_now());
     /// Logs advice about a peer that may be misconfigured. This does not count as a rejection. In ten minutes, it logs
     /// each hint once per address, and at most 64 lines.
-    void add_hint(std::string_view address, std::string_view hint, Clock::time_point now = Clock::now());
+    void add_hint(std::string_view address, std::string_view hint, Instant now = steady_now());
     [[nodiscard]] RefusalCounters counters() const;
     /// Readable while lines are queued.
     [[nodiscard]] int descriptor() const { return lines_.descriptor(); }
@@ -41,9 +41,8 @@ private:
     Mailbox<std::string> lines_;
     mutable std::mutex mutex_;  ///< guards the members below
     RefusalCounters counters_;
-    std::map<std::string, Clock::time_point> logged_;  ///< when each address was logged in the last minute
-    std::map<std::string, Clock::time_point> hinted_;  ///< when each line of add_hint() was logged
-    std::uint64_t left_out_ = 0;                       ///< rejections that were not logged since the last log line
+    LogLimit refusal_limit_{std::chrono::minutes{1}, 10};  ///< by address
+    LogLimit hint_limit_{std::chrono::minutes{10}, 64};    ///< by line
 };
 
 }  // namespace anel

@@ -17,7 +17,7 @@ struct LoggedRefusals {
     bool is_logged(const std::string& address, std::chrono::seconds at,
                    RefusalLog::Reason reason = &RefusalCounters::unknown_key) {
         const auto before = lines.size();
-        log.add(reason, address, "why", RefusalLog::Clock::time_point{at});
+        log.add(reason, address, "why", Instant{at});
         for (const auto& line : log.take_lines()) lines.push_back(line);
         return lines.size() > before;
     }
@@ -53,7 +53,7 @@ BOOST_AUTO_TEST_CASE(at_most_ten_addresses_are_logged_in_any_minute) {
 
 BOOST_AUTO_TEST_CASE(an_early_port_probe_does_not_use_up_the_hint_for_its_address) {
     for (const int minutes : {0, 9, 10, 11})
-        log.add_hint("192.0.2.7", "hint", RefusalLog::Clock::time_point{std::chrono::minutes{minutes}});
+        log.add_hint("192.0.2.7", "hint", Instant{std::chrono::minutes{minutes}});
     BOOST_TEST(log.take_lines().size() == 2U);
 }
 

@@ -33,16 +33,6 @@ static std::string log_of(const std::function<void()>& work) {
     return log;
 }
 
-BOOST_AUTO_TEST_CASE(a_repeated_log_line_is_suppressed_for_a_few_seconds) {
-    LogLimit limit;
-    const Instant start{1000s};
-    BOOST_TEST((limit.may_log(start) == 0U));
-    for (int line = 1; line <= 3; ++line) BOOST_TEST(!limit.may_log(start + line * 1s).has_value());
-    BOOST_TEST((limit.may_log(start + 5s) == 3U));
-    BOOST_TEST(!limit.may_log(start + 6s).has_value());
-    BOOST_TEST((limit.may_log(start + 60s) == 1U));
-}
-
 BOOST_AUTO_TEST_CASE(every_kind_of_request_is_counted_and_only_invalid_ones_as_unusable) {
     Observer observer{NodeId{0}};
     const auto answer = [&](Reply reply) {
