@@ -333,8 +333,8 @@ void Daemon::complete(ReplyClient& action) const {
 }
 
 std::string Daemon::with_slow_reader(std::string text) const {
-    const auto held = parts_.process.retention.last_scan().held;
-    return held.empty() ? text : text + "; " + held;
+    const auto blocker = parts_.process.folder.last_report().blocker;
+    return blocker.empty() ? text : text + "; " + blocker;
 }
 
 // --- keys, node lists and reports ----------------------------------------------------------------
@@ -429,7 +429,8 @@ Report Daemon::report() {
     auto node = node_.status();
     if (is_ready(node.readiness) && !serves_keys_) node.readiness = Readiness::no_keys;
     if (is_ready(node.readiness) && parts_.transport.has_stale_keys()) node.readiness = Readiness::no_ledger;
-    if (is_ready(node.readiness) && parts_.process.retention.last_scan().is_output_changed)
+    auto folder = parts_.process.folder.last_report();
+    if (is_ready(node.readiness) && folder.count(WarningCode::output_changed) > 0)
         node.readiness = Readiness::no_output;
     auto warnings = mismatches_;
     if (pause_) {
@@ -455,7 +456,8 @@ Report Daemon::report() {
             .warnings = std::move(warnings),
             .slow_acks = !pause_ && progress_.are_acks_slow(),
             .replica = parts_.backend.replica_progress(),
-            .history = observer_.history()};
+            .history = observer_.history(),
+            .folder = std::move(folder)};
 }
 
 // --- stopping and pausing ------------------------------------------------------------------------

@@ -32,6 +32,7 @@
 #include "ring/transport/own_host.hpp"
 #include "store/keys/key_files.hpp"
 #include "store/read/folder_reader.hpp"
+#include "store/retention/retention_thread.hpp"
 
 namespace anel {
 namespace {
@@ -180,7 +181,8 @@ private:
         ANEL_TRY(check_advertise(settings_, own_host));
         retention_.emplace(known_ledger_, std::bind_front(warnings_about, settings_));
         process_.emplace(ProcessInfo{settings_, Incarnation{random_number()}, moment_now(), sync_us_, feed_metrics_,
-                                     [this] { return backend_->warnings(); }, health_, *retention_, power_cut_risk_});
+                                     [this] { return backend_->warnings(); }, health_, retention_->health(),
+                                     power_cut_risk_});
         key_ = ANEL_TRY(new_key_pair());
         auto options = transport_options(settings_, process_->incarnation, key_, own_host);
         options.client_keys = backend_->read_keys();
@@ -227,7 +229,7 @@ private:
             .known_durable = known_durable_,
             .known_round = [this] { return known_round(); },
             .why_stale = [this] { return why_stale(); },
-            .found_damage = [this](Sequence first) { retention_->check_again(first); },
+            .found_damage = [this](Sequence first) { retention_->health().check_again(first); },
             .admit_reader = [this](const CommitCursor& request) { return backend_->admit_reader(request); }};
     }
 

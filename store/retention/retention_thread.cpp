@@ -15,10 +15,7 @@
 #include "common/files/io/file_lock.hpp"
 #include "common/os/log.hpp"
 #include "common/os/priority.hpp"
-#include "ring/ledger/last_backup.hpp"
-#include "ring/ledger/output/removals.hpp"
 #include "store/read/folder_reader.hpp"
-#include "store/retention/backup_failures.hpp"
 #include "store/retention/disk_space.hpp"
 #include "store/search/word_index.hpp"
 
@@ -131,41 +128,6 @@ void WordIndexer::back_off(std::uint64_t file, const std::string& why) {
 
 namespace {
 
-constexpr std::size_t damaged_messages_max = 16;
-
-bool is_signer(const ReaderName& reader) { return reader.name.starts_with(signer_name_prefix); }
-
-}  // namespace
-
-void FolderChecks::run(const std::vector<ReaderName>& readers, Sequence damaged) {
-    if (damaged.value != 0 && damage_.size() < damaged_messages_max) damage_.try_emplace(damaged);
-    if (damage_.empty() && std::ranges::none_of(readers, is_signer)) return warnings_.clear();
-    FolderReader messages{ledger_};
-    if (!messages.refresh()) return;
-
-    const auto before = std::exchange(behind_, {});
-    warnings_.clear();
-    for (const auto& reader : readers) {
-        if (!is_signer(reader) || reader.committed_to >= messages.end()) continue;
-        behind_.emplace(reader.name, reader.committed_to);
-        if (!before.contains({reader.name, reader.committed_to})) continue;
-        warnings_.push_back(
-            std::format("the reader {} has stopped or is slow, so messages after {} are not signed yet: restart anel "
-                        "sign. If you sign rarely on purpose, remove this reader and choose a name that does not begin "
-                        "with 'signer', which turns off this warning",
-                        reader.name, reader.committed_to.value));
-    }
-
-    for (auto& [sequence, why] : damage_) {
-        const auto read = messages.read({.sequence = {sequence.value - 1}}, 1);
-        why = !read && read.error().fault == ReadFault::damaged ? read.error().text : "";
-    }
-    std::erase_if(damage_, [](const auto& one) { return one.second.empty(); });
-    if (!damage_.empty()) warnings_.push_back("a reader found damaged data: " + damage_.begin()->second);
-}
-
-namespace {
-
 using namespace std::chrono_literals;
 
 constexpr auto wakeup_interval_min = 50ms;
@@ -174,7 +136,6 @@ constexpr auto wakeup_interval_max = 1000ms;
 constexpr std::uint64_t bytes_per_wakeup_max = std::uint64_t{2} << 30U;
 /// File sizes are rounded up to whole blocks, so writing a single byte can increase the total by a block.
 constexpr std::uint64_t block_bytes = in_blocks(1);
-constexpr auto check_every = 5s;
 /// The pace of the background pass over the old files. At this pace, a year of daily files takes three minutes.
 constexpr auto review_every = 2s;
 constexpr std::uint64_t files_per_review = 4;
@@ -182,7 +143,6 @@ constexpr std::uint64_t files_per_review = 4;
 constexpr auto reread_manifest_every = 5min;
 /// A grace period before we warn about deleted files that are still open. Nodes close such files within a second.
 constexpr auto closed_within = 5s;
-constexpr std::string_view held_back = "retention is held back: ";
 
 std::vector<std::int64_t> times_of(const Folders& folders) {
     const auto& anel = folders.anel;
@@ -192,16 +152,11 @@ std::vector<std::int64_t> times_of(const Folders& folders) {
 
 }  // namespace
 
-RetentionThread::RetentionThread(KnownLedger ledger, CheckSettings check_settings)
-    : ledger_{std::move(ledger)}, check_settings_{std::move(check_settings)} {
+RetentionThread::RetentionThread(KnownLedger ledger, FolderHealth::CheckSettings check_settings)
+    : ledger_{std::move(ledger)}, health_{ledger_, std::move(check_settings)} {
     // Load the settings now, so that the first status includes them. The first scan reports any error.
-    if (ScanResult result; inspect(result)) publish(std::move(result));
+    if (FolderReport result; inspect(result)) health_.publish(std::move(result));
     thread_ = std::jthread{std::bind_front(&RetentionThread::run, this)};
-}
-
-RetentionThread::ScanResult RetentionThread::last_scan() const {
-    const std::lock_guard lock{mutex_};
-    return last_scan_;
 }
 
 void RetentionThread::run(const std::stop_token& stop) {
@@ -230,78 +185,41 @@ void RetentionThread::scan_if_due(const std::stop_token& stop) {
     const auto begun = Clock::now();
     if (!(has_grown && limit != 0) && begun < poll_at_) return;
     output_ = output;
-    ScanResult result;
+    FolderReport result;
     const auto report =
         inspect(result).and_then([&] { return update_inventory(); }).and_then([&] { return scan(result, stop); });
     if (!report) {
-        result.warnings.push_back("retention failed: " + report.error().message());
+        result.warn(WarningCode::retention_failed, "retention failed: " + report.error().message());
         prune_gate_.reopen();
     }
     // Whatever prevents pruning is usually temporary, so retry soon.
     poll_after_ = has_grown ? wakeup_interval_min : std::min<Clock::duration>(2 * poll_after_, wakeup_interval_max);
     if (report && report->obstacle == PruneReport::Obstacle::none) poll_after_ = wakeup_interval_max;
     poll_at_ = begun + poll_after_;
-    publish(std::move(result));
+    health_.publish(std::move(result));
 }
 
-Result<void> RetentionThread::inspect(ScanResult& result) {
+Result<void> RetentionThread::inspect(FolderReport& result) {
     auto folders = ANEL_TRY(open_folder_to_read(ledger_.folder));
     result.disk = disk_space_at(folders.data);
     if (!ANEL_TRY(open_inner_folders(folders))) return {};
-    const auto wall_time = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
-    result.backup_age = age_of_backup(folders, last_backup_file, wall_time);
-    result.upload_age = age_of_backup(folders, last_upload_file, wall_time);
     times_ = times_of(folders);
-    settings_ = {};
-    settings_ = result.settings = ANEL_TRY(read_settings(folders));
-    result.readers = ANEL_TRY(list_readers(folders));
-    if (Clock::now() >= check_at_) {
-        checks_.run(result.readers, {damaged_.exchange(0)});
-        check_at_ = Clock::now() + check_every;
-    }
+    const auto inspected = health_.inspect(folders, inventory_, result);
+    settings_ = result.settings;
+    ANEL_TRY(inspected);
     const bool compresses = settings_.compress != Compress::off;
     std::erase_if(not_compressed_,
                   [&](const auto& one) { return !compresses || !folders.data.find(rotated_name(one.first)); });
-
-    if (Clock::now() >= check_output_at_) {
-        output_fault_ = output_check_.run();
-        check_output_at_ = Clock::now() + wakeup_interval_max * 9 / 10;
-    }
-
-    result.warnings = check_settings_(settings_);
-    result.is_output_changed = !output_fault_.empty();
-    if (result.is_output_changed) result.warnings.push_back(output_fault_);
-    const auto failures = ANEL_TRY(list_backup_failures(folders));
-    result.failed_backups = failures.size();
-    std::ranges::copy(failures, std::back_inserter(result.warnings));
-    std::ranges::copy(checks_.warnings(), std::back_inserter(result.warnings));
-    if (const auto missing = inventory_.find_missing(folders); missing != 0) {
-        result.warnings.push_back(
-            std::format("{} is missing, although older and newer files exist: run anel repair {} --from BACKUP",
-                        rotated_name(missing), ledger_.folder.string()));
-    }
-    if (const auto missing = inventory_.find_missing_oldest(folders); missing != 0)
-        result.warnings.push_back(
-            std::format("{}{}: {}", rotated_name(missing), missing_oldest, missing_oldest_hint(ledger_.folder)));
-    if (result.upload_age && folders.anel.find("offsite-damaged"))
-        result.warnings.emplace_back(
-            "the off-site repository has failed its check, so it may not be restorable: run restic check");
-    if (compresses && !compress_error_.empty()) result.warnings.push_back(compress_error_);
-    if (!not_compressed_.empty()) result.warnings.push_back(not_compressed_.begin()->second);
+    if (compresses && !compress_error_.empty()) result.warn(WarningCode::not_compressed, compress_error_);
+    if (!not_compressed_.empty()) result.warn(WarningCode::not_compressed, not_compressed_.begin()->second);
     // It is normal for a reader to keep one deleted file open, and a file is about one eighth of the size limit. Warn
     // only if much more space than that is in use.
     const auto held = removed_.bytes_held(Clock::now() - closed_within);
     if (settings_.retention.bytes != 0 && held > settings_.retention.bytes / 2) {
-        result.warnings.push_back(
-            std::format("a program is holding deleted files of {} open, and they use more than half of the retention "
-                        "limit: find the "
-                        "program with lsof +L1, and stop it",
-                        ledger_.folder.string()));
-    }
-    if (result.disk.is_low()) {
-        result.warnings.push_back(std::format(
-            "the disk of {} has less than {} MiB left: free some space, or limit the output with anel settings",
-            ledger_.folder.string(), (result.disk.reserve() + (1U << 20U) - 1) >> 20U));
+        result.warn(WarningCode::deleted_files_open,
+                    std::format("a program is holding deleted files of {} open, and they use more than half of the "
+                                "retention limit: find the program with lsof +L1, and stop it",
+                                ledger_.folder.string()));
     }
     return {};
 }
@@ -340,7 +258,7 @@ void RetentionThread::examine(const FileNumbers& numbers) {
     for (const auto number : numbers) inventory_.examine(*folders, number);
 }
 
-Result<PruneReport> RetentionThread::scan(ScanResult& result, const std::stop_token& stop) {
+Result<PruneReport> RetentionThread::scan(FolderReport& result, const std::stop_token& stop) {
     // Scan even if no retention limit is set, so that we can report a reader that would block `anel prune`.
     if (!settings_.retention.any() && result.readers.empty()) return PruneReport{};
     const auto now = std::chrono::floor<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
@@ -357,17 +275,16 @@ Result<PruneReport> RetentionThread::scan(ScanResult& result, const std::stop_to
         }
     }
     const auto& report = pruned_;
-    if (report.slowest) result.held = report.held_text();
+    if (report.slowest) result.blocker = report.held_text();
     result.is_held_by_backup = report.obstacle == PruneReport::Obstacle::reader && report.slowest->is_hold();
     const bool is_oversized = report.obstacle == PruneReport::Obstacle::oversized;
-    if (is_oversized) result.held = report.oversized_text(settings_.retention.bytes);
-    if (is_oversized || report.obstacle == PruneReport::Obstacle::reader) {
-        result.warnings.push_back(std::string{held_back} + result.held);
-    }
+    if (is_oversized) result.blocker = report.oversized_text(settings_.retention.bytes);
+    if (is_oversized || report.obstacle == PruneReport::Obstacle::reader)
+        result.warn(WarningCode::retention_blocked, "retention is held back: " + result.blocker);
     return report;
 }
 
-RetentionThread::PruneInputs RetentionThread::prune_inputs(const ScanResult& result, const PruneOptions& options) {
+RetentionThread::PruneInputs RetentionThread::prune_inputs(const FolderReport& result, const PruneOptions& options) {
     PruneInputs inputs{settings_, options.not_compressible, result.disk.has_headroom(), old_files_at(options.now_us),
                        inventory_.oldest()};
     if (is_near_limit(block_bytes)) inputs.output_bytes = output_.bytes;
@@ -398,18 +315,6 @@ std::uint64_t RetentionThread::old_files_at(WallTime now_us) {
     return old_files_.count;
 }
 
-void RetentionThread::publish(ScanResult result) {
-    for (const auto& line : result.warnings) {
-        if (std::ranges::find(last_scan_.warnings, line) != last_scan_.warnings.end()) continue;
-        // Rate-limit this warning, because a slow reader triggers it for every file.
-        if (line.starts_with(held_back) && Clock::now() < log_held_at_) continue;
-        if (line.starts_with(held_back)) log_held_at_ = Clock::now() + 1min;
-        log_warning("{}", line);
-    }
-    const std::lock_guard lock{mutex_};
-    std::swap(last_scan_, result);
-}
-
 void RetentionThread::make_word_indexes(const std::stop_token& stop) {
     if (Clock::now() < index_at_) return;
     index_at_ = Clock::now() + wakeup_interval_max;
@@ -435,7 +340,7 @@ void RetentionThread::make_archives(const std::stop_token& stop) {
     compress_error_ = report ? "" : "cannot compress files: " + report.error().message();
     if (!report) return;
     for (const auto& [file, error] : report->failed) {
-        // Skip the oldest file's error, because publish() logs it with the other status warnings.
+        // Skip the oldest file's error, because it is logged with the other status warnings.
         const bool is_new = std::exchange(not_compressed_[file], error.message()) != error.message();
         if (is_new && file != not_compressed_.begin()->first) log_warning("{}", error.message());
     }

@@ -1,11 +1,10 @@
-// A node's maintenance thread. It applies retention, creates archives and their word indexes, and monitors named
-// readers and free space. It never delays acks.
+// A node's maintenance thread. It applies retention, creates archives and their word indexes, and runs FolderHealth.
+// It never delays acks.
 //
 // Every node runs this thread, so maintenance continues if one node freezes.
 #pragma once
 
 #include <array>
-#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <functional>
@@ -22,12 +21,8 @@
 #include "common/reading/source.hpp"
 #include "ring/ledger/opened_ledger.hpp"
 #include "store/read/folder_reader.hpp"
-#include "store/read/reader_names.hpp"
-#include "store/retention/change_gate.hpp"
 #include "store/retention/compress.hpp"
-#include "store/retention/disk_space.hpp"
-#include "store/retention/inventory.hpp"
-#include "store/retention/output_check.hpp"
+#include "store/retention/folder_health.hpp"
 #include "store/retention/prune.hpp"
 #include "store/retention/removed_files.hpp"
 
@@ -74,52 +69,12 @@ private:
     std::map<std::uint64_t, Failure> failed_;  ///< keyed by file number; 0 stands for the whole folder
 };
 
-// Detects stalled signers, and checks whether messages that were reported as damaged are still unreadable.
-
-class FolderChecks {
-public:
-    /// @param ledger  must outlive this object
-    explicit FolderChecks(const KnownLedger& ledger) : ledger_{ledger} {}
-
-    /// Call this every few seconds. A signer is considered stalled if it had messages to sign at the last call and has
-    /// not advanced since. Signers are readers whose names start with "signer".
-    /// @param damaged  a sequence that could not be read since the last call, or 0
-    void run(const std::vector<ReaderName>& readers, Sequence damaged);
-
-    /// Returns the warnings of the last run, each with a suggested fix.
-    [[nodiscard]] const std::vector<std::string>& warnings() const { return warnings_; }
-
-private:
-    const KnownLedger& ledger_;
-    std::vector<std::string> warnings_;
-    std::set<std::pair<std::string, Sequence>> behind_;  ///< the names and cursors of the signers that were behind
-    std::map<Sequence, std::string> damage_;             ///< the read error of each damaged message
-};
-
 class RetentionThread {
 public:
-    /// The results of the last scan, which are at most about a second old.
-    struct ScanResult {
-        OutputSettings settings;
-        DiskSpace disk;
-        std::vector<ReaderName> readers;
-        std::optional<std::chrono::seconds> backup_age;  ///< the time since the last `anel backup --update`, if any
-        std::optional<std::chrono::seconds> upload_age;  ///< the same for the off-site copy
-        std::size_t failed_backups = 0;                  ///< the number of targets whose last update has failed
-        bool is_held_by_backup = false;                  ///< a file is due for deletion, but a backup lacks it
-        bool is_output_changed = false;                  ///< see OutputCheck
-        std::string held;                   ///< describes the reader or oversized file that blocks retention, if any
-        std::vector<std::string> warnings;  ///< each warning includes a suggested fix
-    };
-    /// Returns the node's warnings about the ledger's settings. It is also called from the retention thread.
-    using CheckSettings = std::function<std::vector<std::string>(const OutputSettings&)>;
+    RetentionThread(KnownLedger ledger, FolderHealth::CheckSettings check_settings);
 
-    RetentionThread(KnownLedger ledger, CheckSettings check_settings);
-
-    // These functions are thread-safe.
-    [[nodiscard]] ScanResult last_scan() const;
-    /// Reports that a message could not be read. The node shows a warning until the message is readable again.
-    void check_again(Sequence damaged) { damaged_ = damaged.value; }
+    /// Other threads may call only its thread-safe functions.
+    [[nodiscard]] FolderHealth& health() { return health_; }
 
 private:
     using Clock = std::chrono::steady_clock;
@@ -152,20 +107,18 @@ private:
     /// Scans if a scan is due, or if output.txt has grown significantly.
     void scan_if_due(const std::stop_token& stop);
     /// Fills in the fields that do not require scanning the output.
-    Result<void> inspect(ScanResult& result);
+    Result<void> inspect(FolderReport& result);
     /// Updates the inventory, and continues the background pass over the old files.
     Result<void> update_inventory();
     Result<void> update_manifest();
     /// Updates the inventory for files that may have been compressed or indexed.
     void examine(const FileNumbers& numbers);
-    Result<PruneReport> scan(ScanResult& result, const std::stop_token& stop);
-    [[nodiscard]] PruneInputs prune_inputs(const ScanResult& result, const PruneOptions& options);
+    Result<PruneReport> scan(FolderReport& result, const std::stop_token& stop);
+    [[nodiscard]] PruneInputs prune_inputs(const FolderReport& result, const PruneOptions& options);
     /// Whether the total output would exceed the retention limit if output.txt grew by `bytes`.
     [[nodiscard]] bool is_near_limit(std::uint64_t bytes) const;
     /// Returns count_old_files() for the manifest. The result is cached, because it is too slow to compute every second.
     [[nodiscard]] std::uint64_t old_files_at(WallTime now_us);
-    /// Logs new warnings, and publishes the results to other threads.
-    void publish(ScanResult result);
     /// Periodically compresses eligible files. Retention keeps running in the meantime.
     void make_archives(const std::stop_token& stop);
     /// Periodically indexes archives, even if compression is now disabled. Compression keeps running in the meantime.
@@ -175,14 +128,8 @@ private:
 
     KnownLedger ledger_;                                 ///< its manifest is updated with the inventory
     Clock::time_point manifest_read_at_ = Clock::now();  ///< when all of the manifest was last read
-    CheckSettings check_settings_;
+    FolderHealth health_;
     OutputSettings settings_;  ///< the settings from the last scan, or the defaults if they could not be read
-    FolderChecks checks_{ledger_};
-    Clock::time_point check_at_{};
-    OutputCheck output_check_{ledger_};
-    Clock::time_point check_output_at_ = Clock::now() + std::chrono::seconds{1};
-    std::string output_fault_;                ///< the last result of `output_check_`
-    std::atomic<std::uint64_t> damaged_ = 0;  ///< the sequence number passed to check_again(), or 0
     Backoff backoff_;
     Clock::time_point compress_at_{};
     Clock::time_point index_at_{};
@@ -200,10 +147,8 @@ private:
     FileStatus output_;   ///< the status of output.txt at the last scan
     Clock::time_point poll_at_{};
     Clock::duration poll_after_{};
-    Clock::time_point log_held_at_{};
-    mutable std::mutex mutex_;  ///< guards `last_scan_`
+    std::mutex mutex_;  ///< only for `stopped_`
     std::condition_variable_any stopped_;
-    ScanResult last_scan_;
     std::jthread thread_;  ///< declared last because it uses the other members
 };
 

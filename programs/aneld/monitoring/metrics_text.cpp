@@ -125,7 +125,7 @@ void put_warnings(Families& out, const Report& report, const ProcessInfo& proces
               health.copies_wanted());
 }
 
-void put_folder(Families& out, const RetentionThread::ScanResult& scan, const NodeConfig& config) {
+void put_folder(Families& out, const FolderReport& scan, const NodeConfig& config) {
     out.labelled("output_format", "The format of the output, as a label; the value is always 1.", "format",
                  name_of(config.format));
     const auto rotation = config.remote_ledger ? config.rotation : scan.settings.rotation_in_force();
@@ -142,7 +142,8 @@ void put_folder(Families& out, const RetentionThread::ScanResult& scan, const No
                   "Time since the start of the last successful anel backup --update of this folder.",
                   scan.backup_age->count());
     }
-    out.gauge("backups_failed", "Number of backups whose last anel backup --update has failed.", scan.failed_backups);
+    out.gauge("backups_failed", "Number of backups whose last anel backup --update has failed.",
+              scan.count(WarningCode::backup_failed));
     out.gauge("backup_blocks_retention", "1 if a file is due for deletion, but an incremental backup still lacks it.",
               scan.is_held_by_backup);
     if (scan.upload_age) {
@@ -252,14 +253,13 @@ std::string metrics_text(const Report& report, const ProcessInfo& process) {
     Families out;
     put_state(out, report, process);
     put_warnings(out, report, process);
-    const auto folder = process.retention.last_scan();
-    put_folder(out, folder, process.settings.node);
+    put_folder(out, report.folder, process.settings.node);
     put_histograms(out, report, process);
     put_ring_counters(out, report.ring);
     put_transport_counters(out, report.transport);
     put_refusals(out, report.refusals);
     put_output_feed(out, process.output_feed);
-    put_readers(out, folder.readers, report.node.tip.sequence);
+    put_readers(out, report.folder.readers, report.node.tip.sequence);
     return out.text();
 }
 

@@ -10,6 +10,7 @@
 #include "ring/core/node.hpp"
 #include "ring/core/node_register.hpp"
 #include "ring/transport/counters.hpp"
+#include "store/retention/folder_health.hpp"
 
 namespace anel {
 
@@ -36,6 +37,7 @@ struct Report {
     bool slow_acks = false;
     std::optional<ReplicaProgress> replica{};
     TokenHistory history{};
+    FolderReport folder{};
 };
 /// A request for a report from another thread.
 using ReportRequest = std::promise<Report>;

@@ -83,14 +83,12 @@ std::vector<std::string> warnings_of(const Report& report, const ProcessInfo& pr
     // Without a leader, the NATS client's warnings are more specific than our own conclusions.
     for (auto& line : health.reaches_quorum() || lines.empty() ? health.warnings() : health.server_errors())
         lines.push_back(std::move(line));
-    const auto retention = process.retention.last_scan();
-    lines.insert(lines.end(), retention.warnings.begin(), retention.warnings.end());
+    const auto& folder = report.folder;
+    for (const auto& warning : folder.warnings) lines.push_back(warning.text);
     // If the disk is full, warn about any reader that prevents old files from being deleted. Do so even if no retention
     // limit is exceeded, because the reader would also block a manual `anel prune`.
-    const bool is_blocker_reported =
-        std::ranges::any_of(lines, [&](const auto& line) { return line.ends_with(retention.held); });
-    if (report.node.readiness == Readiness::no_space && !retention.held.empty() && !is_blocker_reported)
-        lines.push_back(retention.held);
+    const bool is_blocker_reported = folder.blocker.empty() || folder.count(WarningCode::retention_blocked) > 0;
+    if (report.node.readiness == Readiness::no_space && !is_blocker_reported) lines.push_back(folder.blocker);
     lines.insert(lines.begin(), report.warnings.begin(), report.warnings.end());
     return lines;
 }
@@ -107,7 +105,7 @@ nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& pr
         }
     }
     const auto why = refuses_because(node.readiness);
-    const auto retention = process.retention.last_scan();
+    const auto& retention = report.folder;
     nlohmann::ordered_json json{
         {"node", config.self.value},
         {"incarnation", std::format("{:016x}", process.incarnation.value)},

@@ -12,7 +12,6 @@
 #include "programs/aneld/monitoring/cluster_health.hpp"
 #include "programs/aneld/monitoring/report.hpp"
 #include "programs/shared/settings/settings.hpp"
-#include "store/retention/retention_thread.hpp"
 
 namespace anel {
 
@@ -26,7 +25,7 @@ struct ProcessInfo {
     /// Returns the current warnings about the NATS servers that store the ledger.
     std::function<std::vector<std::string>()> warnings;
     const Synchronized<ClusterHealth>& health;  ///< empty unless the ledger is replicated
-    const RetentionThread& retention;
+    const FolderHealth& folder;
     std::string power_cut_risk;  ///< why the data folder is unsafe on power loss; empty if no risk is known
 };
 
