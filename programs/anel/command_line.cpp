@@ -12,7 +12,6 @@
 
 #include "common/base/print_error.hpp"
 #include "common/files/users/privilege.hpp"
-#include "common/text/lines.hpp"
 #include "programs/shared/cli/console.hpp"
 #include "programs/shared/cli/edit_distance.hpp"
 #include "ring/core/version.hpp"
@@ -48,17 +47,6 @@ int report_unknown_command(const std::vector<Command>& commands, const std::stri
     return exit_usage;
 }
 
-/// Returns the parser's error, or a hint if the user tried an option from a similar program.
-std::string explain_usage(const Command& command, const std::string& error) {
-    const auto word = error.substr(0, error.find_first_of("= "));
-    for (auto [names, hint] : command.hints) {
-        while (!names.empty()) {
-            if (take_until(' ', names) == word) return std::format("{} is not an option: use {}", word, hint);
-        }
-    }
-    return error;
-}
-
 /// If you change this layout, update docs/manual/manual.sh and manual.awk, which parse it.
 void print_program_help(const std::vector<Command>& commands) {
     std::string rows;
@@ -89,8 +77,8 @@ int dispatch(const std::vector<Command>& commands, int argc, char** argv) {
     const auto command = std::ranges::find(commands, arguments[0], &Command::name);
     if (command == commands.end()) return report_unknown_command(commands, arguments[0]);
     const auto program = "anel " + command->name;
-    const auto request = parse_arguments(command->options, std::span{arguments}.subspan(1));
-    if (!request) return report_usage(program, explain_usage(*command, request.error().message()));
+    const auto request = parse_arguments(command->options, std::span{arguments}.subspan(1), command->hints);
+    if (!request) return report_usage(program, request.error().message());
     if (*request == Request::help) return print_help(commands, command->name);
     if (command->typed != nullptr) *command->typed = arguments;
     const int exit_code = command->run();

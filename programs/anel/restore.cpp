@@ -48,9 +48,7 @@ void print_reservations(const RestoreReport& report, const RestoreFlags& flags) 
         std::print("left out: {}, with the messages before sequence {}. Keep {}, which still has them\n",
                    plural(report.files_left_out, "old file"), report.first_sequence.value, flags.backup);
     }
-    if (std::ranges::any_of(report.findings, [](const VerifyFinding& finding) {
-            return finding.kind == FindingKind::incomplete && finding.text.starts_with(".anel/");
-        })) {
+    if (std::ranges::any_of(report.findings, &VerifyFinding::is_side_file)) {
         std::print(
             "not verified: keys and settings that differ from the backup's list are left out, and cursors that "
             "it does not confirm are rewound\n");

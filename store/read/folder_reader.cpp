@@ -250,14 +250,14 @@ ReadResult<ReadBatch> FolderReader::explain(Sequence sequence, const std::option
         return refuse(
             ReadFault::damaged, resume,
             std::format("{} was changed or truncated after byte {}{}{}", name, entry->output_offset - file.base,
-                        name.ends_with(".zst") ? " of text" : "", repair_hint));
+                        name.ends_with(".zst") ? " of text" : "", repair_hint_));
     }
     const auto reaches_sequence = [&](const IndexEntry& one) { return one.last() >= sequence; };
     const Round round = ANEL_TRY(first_round_that(*rounds_, {1}, last_round(), reaches_sequence));
     if (round <= last_round() && !ANEL_TRY(rounds_->first_intact(round, round))) {
         return refuse(
             ReadFault::damaged, resume,
-            std::format("{} is damaged or missing; the text is in {}{}", index_name(file.number), name, repair_hint));
+            std::format("{} is damaged or missing; the text is in {}{}", index_name(file.number), name, repair_hint_));
     }
     auto accepted =
         refuse(ReadFault::removed, resume,

@@ -41,6 +41,9 @@ public:
     FolderReader(KnownLedger ledger, const std::atomic<Round>& known_durable)
         : known_{std::move(ledger)}, read_level_{ReadLevel::durable}, known_durable_{&known_durable} {}
 
+    /// Stops suggesting a repair for modified text, because a repair would destroy the evidence of tampering.
+    void omit_repair_hints() { repair_hint_ = ""; }
+
     /// Loads newly durable rounds. Most calls only read the segment's counters. The counters can lag, so the records
     /// are also scanned on the first call, once a second, and whenever message `needed` has not been found.
     /// Fails with `no_ledger` if the folder is missing or unusable, or with `unreadable` for any other error.
@@ -116,6 +119,7 @@ private:
     KnownLedger known_;
     ReadLevel read_level_;
     const std::atomic<Round>* known_durable_ = nullptr;
+    std::string_view repair_hint_ = "; anel verify shows how to repair it";
     std::optional<DurableRounds> rounds_;  ///< unset while the folder is closed
     std::optional<BootId> remote_boot_;    ///< set once another host or VM is seen writing to the folder
     Env::Time check_records_at_;
@@ -125,11 +129,6 @@ private:
     std::vector<RoundText> loaded_;     ///< these point into `text_`
     std::optional<IndexEntry> latest_;  ///< the last round that was loaded; the next call usually continues there
 };
-
-// The hint appended to a reader's error about modified text. It is not shown when verifying signatures, because a
-// repair would destroy evidence of tampering.
-
-inline constexpr std::string_view repair_hint = "; anel verify shows how to repair it";
 
 // Finds rounds by binary search, so lookups stay fast as the output grows.
 //

@@ -154,9 +154,9 @@ private:
         const SequenceRange range{judged_.next(), file.head.last()};
         const bool has_messages = range.first <= range.last;
         if (const auto checked = has_messages ? check(file.head) : ReadResult<void>{}; !checked) {
-            auto why = checked.error().text;
-            if (why.ends_with(repair_hint)) why.resize(why.size() - repair_hint.size());
-            report_.differing.push_back({range.first, range.last, why, checked.error().fault == ReadFault::unreadable});
+            const auto& error = checked.error();
+            report_.differing.push_back({range.first, range.last, error.text, error.fault == ReadFault::unreadable,
+                                         reading_ == range.first && error.resume == range.last.next()});
             tree_.reset();
             accounted_.reset();
         } else if (has_messages && !report_.vouched.empty() && report_.vouched.back().last == judged_) {
@@ -187,6 +187,7 @@ private:
 
     /// Fails with `unreadable` if the reader could not get at the text, which says nothing about the text itself.
     ReadResult<ReadBatch> read_after(Sequence at, std::size_t bytes) {
+        reading_ = at.next();
         auto batch = reader_.read({.sequence = at}, bytes);
         if (batch || batch.error().fault != ReadFault::damaged) return batch;
         const auto entry = reader_.round_of(at.next()).value_or(std::nullopt);
@@ -209,6 +210,7 @@ private:
         for (const auto& whole : batch.rounds) {
             if (whole.first > last) break;
             const auto round = whole.front(last.value - whole.first.value + 1);
+            reading_ = round.first;
             ANEL_TRY(add_leaves(round));
             text_ += round.text;
             taken = round.last();
@@ -284,6 +286,7 @@ private:
     HeadsReport& report_;
     const Progress& progress_;
     Sequence judged_;                         ///< the report covers all messages up to this one
+    Sequence reading_;                        ///< the first message that a read error would name
     std::optional<Tree> tree_;                ///< the signed tree up to `judged_`, if known
     std::optional<std::uint64_t> accounted_;  ///< the output offset after message `judged_`, if known
     std::uint64_t text_begin_ = 0;            ///< the offset of the oldest file
@@ -331,8 +334,8 @@ ReadResult<HeadsReport> audit_messages(FolderReader& reader, const std::vector<H
 }  // namespace
 
 std::string SequenceRange::text() const {
+    if (is_named_in_why) return why;
     const auto range = sequences_text(first, last);
-    if (why.starts_with(range + " ")) return why;  // the reader's error already includes the range
     return why.empty() ? range : range + ": " + why;
 }
 
@@ -367,6 +370,7 @@ Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::
     const auto files = ANEL_TRY(read_heads(heads, &key, of_heads));
     if (files.empty()) return of_heads;
     FolderReader reader{folder};
+    reader.omit_repair_hints();
     auto report = audit_messages(reader, files, of_heads, progress);
     if (!report) {
         const bool has_no_ledger = report.error().fault == ReadFault::no_ledger;

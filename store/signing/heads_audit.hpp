@@ -20,7 +20,8 @@ struct SequenceRange {
     Sequence first;
     Sequence last;
     std::string why{};
-    bool is_unknown = false;  ///< the messages could not be checked, so they may well be as signed
+    bool is_unknown = false;       ///< the messages could not be checked, so they may well be as signed
+    bool is_named_in_why = false;  ///< `why` is a read error about exactly this range
 
     [[nodiscard]] std::string text() const;
 };

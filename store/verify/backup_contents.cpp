@@ -211,7 +211,7 @@ Result<void> verify_contents(const LedgerView& view, const OutputReader& output,
     const auto add = [&](std::string text) { report.add({.kind = FindingKind::incomplete, .text = std::move(text)}); };
     const auto read = read_contents(view.folders);
     if (!read && read.error().code != ErrorCode::ledger_damaged) return std::unexpected{read.error()};
-    if (!read) add(read.error().cause);
+    if (!read) report.add({.kind = FindingKind::incomplete, .text = read.error().cause, .is_side_file = true});
     if (!read || !*read || !(*read)->is_listed()) return {};
     const auto& contents = **read;
     report.has_contents = true;
@@ -234,6 +234,7 @@ Result<void> verify_contents(const LedgerView& view, const OutputReader& output,
         if (!present.contains(name)) add(std::format(".anel/{} is missing from the backup", name));
         else if (!contents.side_files.contains(name)) add(std::format(".anel/{} is not part of this backup", name));
         else add(std::format(".anel/{} is damaged, or belongs to a different version of the backup", name));
+        report.findings.back().is_side_file = true;
         report.findings.back().is_missing_secret =
             !present.contains(name) && (name == server_secret || name == page_token_file.name);
     }

@@ -56,6 +56,7 @@ struct VerifyFinding {
     std::string text{};              ///< what is wrong
     std::string hint{};              ///< how to fix it, unless `text` already explains that
     std::filesystem::path path{};    ///< the file that is `unreadable`
+    bool is_side_file = false;       ///< a backup's keys, settings or cursors cannot be confirmed by its list
     bool is_missing_secret = false;  ///< a backup lacks the ring's secret key or page token, which only a restore needs
 
     [[nodiscard]] std::string line() const { return hint.empty() ? text : text + ": " + hint; }

@@ -95,9 +95,9 @@ public:
         for (std::size_t node = 0; node < answers.size(); ++node) {
             print_line(table[node + 1], is_serving(answers[node]) ? nullptr : answers[node].status ? yellow : red);
         }
-        for (auto line = answers.size() + 1; line < table.size(); ++line) {
-            print_line(table[line], table[line].starts_with("warning") ? yellow : nullptr);
-        }
+        const auto first_warning = table.size() - warning_lines(answers).size();
+        for (auto line = answers.size() + 1; line < table.size(); ++line)
+            print_line(table[line], line >= first_warning ? yellow : nullptr);
         print_line(std::format("ring: {}{}   {} messages/s   {:%H:%M:%S} UTC", name_of(health),
                                two_rings_of(answers).empty() ? "" : " (two rings)", next_rate(answers),
                                std::chrono::sys_seconds{std::chrono::seconds{time}}),

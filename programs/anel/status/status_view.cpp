@@ -116,8 +116,7 @@ std::string name_of(Health health) {
     return {};
 }
 
-/// A warning that several nodes report is listed once.
-static std::vector<std::string> warning_lines(const std::vector<NodeAnswer>& answers) {
+std::vector<std::string> warning_lines(const std::vector<NodeAnswer>& answers) {
     std::set<std::string> reported;
     std::vector<std::string> lines;
     for (const auto& answer : answers) {

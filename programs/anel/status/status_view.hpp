@@ -43,6 +43,8 @@ enum class Health {
 [[nodiscard]] std::string name_of(Health health);
 /// Returns the table's heading and one row per node, followed by versions, settings, named readers and warnings.
 [[nodiscard]] std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers);
+/// Returns the lines with which the table ends. A warning that several nodes report is listed once.
+[[nodiscard]] std::vector<std::string> warning_lines(const std::vector<NodeAnswer>& answers);
 /// Returns the warnings that do not affect health: an open port, or a folder that is unsafe on power loss.
 [[nodiscard]] std::set<std::string> risks_of(const std::vector<NodeAnswer>& answers);
 

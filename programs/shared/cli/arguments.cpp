@@ -48,8 +48,23 @@ std::vector<po::option> take_verbatim(std::span<const Option> options, std::vect
     return taken;
 }
 
+std::unexpected<Error> not_an_option(const std::string& typed, std::span<const Option> options,
+                                     const OptionHints& hints) {
+    const auto word = typed.substr(0, typed.find_first_of("= "));
+    for (auto [names, hint] : hints) {
+        while (!names.empty()) {
+            if (take_until(' ', names) == word)
+                return usage_error(std::format("{} is not an option: use {}", word, hint));
+        }
+    }
+    const bool has_positionals = std::ranges::any_of(options, is_positional);
+    return usage_error(typed + " is not an option" +
+                       (has_positionals ? " (put -- before arguments that begin with a dash)" : ""));
+}
+
 /// Assigns each argument to its option. Abbreviations are refused, so that a new option cannot break a script.
-Result<GivenValues> split_arguments(std::span<const Option> options, std::span<const std::string> arguments) try {
+Result<GivenValues> split_arguments(std::span<const Option> options, std::span<const std::string> arguments,
+                                    const OptionHints& hints) try {
     po::options_description known;
     known.add_options()("help,h", "");
     for (const auto& option : options) {
@@ -68,11 +83,8 @@ Result<GivenValues> split_arguments(std::span<const Option> options, std::span<c
         // Boost 1.74 reads --=x as the operand x, and ---h as the option -h.
         const bool is_misread =
             !typed.empty() && (found.string_key.empty() ? typed != found.value : typed.front().starts_with("---"));
-        if (found.unregistered || is_misread) {
-            const bool has_positionals = std::ranges::any_of(options, is_positional);
-            return usage_error((typed.empty() ? name : typed.front()) + " is not an option" +
-                               (has_positionals ? " (put -- before arguments that begin with a dash)" : ""));
-        }
+        if (found.unregistered || is_misread)
+            return not_an_option(typed.empty() ? name : typed.front(), options, hints);
         if (found.string_key.empty()) {
             const auto next = std::ranges::find_if(options, [&](const Option& option) {
                 return is_positional(option) && (is_list(option) || !given.contains(option.name));
@@ -173,8 +185,9 @@ std::string description_of(const Option& option, std::span<const Option> all) {
 
 }  // namespace
 
-Result<Request> parse_arguments(std::span<const Option> options, std::span<const std::string> arguments) {
-    auto given = ANEL_TRY(split_arguments(options, arguments));
+Result<Request> parse_arguments(std::span<const Option> options, std::span<const std::string> arguments,
+                                const OptionHints& hints) {
+    auto given = ANEL_TRY(split_arguments(options, arguments, hints));
     if (given.contains("--help")) return Request::help;
     for (const auto& option : options) {
         const char* variable = option.variable.empty() ? nullptr : std::getenv(option.variable.c_str());

@@ -59,13 +59,18 @@ struct Option {
     bool is_value_optional = false;       ///< the value is empty if the option comes last, or before another option
 };
 
+/// Hints for users who try an option from a similar program. Each entry pairs a space-separated list of such options
+/// with our alternative.
+using OptionHints = std::vector<std::pair<std::string_view, std::string_view>>;
+
 enum class Request { run, help };
 
 /// Stores the arguments in the destinations of `options`. After "--" every argument is positional.
 /// Fails with `bad_configuration`.
 /// @return `help` if -h or --help is present, in which case nothing is stored. An error identifies the invalid
 ///     argument.
-Result<Request> parse_arguments(std::span<const Option> options, std::span<const std::string> arguments);
+Result<Request> parse_arguments(std::span<const Option> options, std::span<const std::string> arguments,
+                                const OptionHints& hints = {});
 
 /// The error for an invalid argument, for example "invalid --batch-messages 0: must be at least 1". Text is quoted.
 /// @param expected  completes the phrase "must be"

@@ -18,9 +18,7 @@ struct Command {
     std::vector<Option> options{};
     std::string footer{};  ///< the end of --help: exit codes and examples
     std::string group{};   ///< `anel --help` lists it under "GROUP commands:"
-    /// Hints for users who try an option from a similar program. Each entry pairs a space-separated list of such
-    /// options with our alternative.
-    std::vector<std::pair<std::string_view, std::string_view>> hints{};
+    OptionHints hints{};
     std::vector<std::string_view> synonyms{};   ///< other names that users may guess for this command
     std::vector<std::string>* typed = nullptr;  ///< if set, receives the command's name and arguments
 
