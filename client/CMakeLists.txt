@@ -1,6 +1,6 @@
 # The client library; it depends only on common.
 add_library(anel_client STATIC
-  src/client.cpp src/dealer.cpp src/error.cpp src/feed_source.cpp src/key.cpp src/links.cpp
+  src/client.cpp src/dealer.cpp src/feed_source.cpp src/key.cpp src/links.cpp
   src/loopback_source.cpp src/options.cpp src/producer.cpp src/producer_state.cpp src/reader.cpp src/shell.cpp
   src/session/asker.cpp src/session/batch.cpp src/session/dialer.cpp src/session/holder_redirect.cpp src/session/session.cpp
   src/session/session_link.cpp src/session/session_replies.cpp)

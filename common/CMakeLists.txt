@@ -1,6 +1,7 @@
 # What nodes and clients share: typed numbers, bytes, errors, the client protocol, the feed, and the readers' code.
 add_library(anel_common STATIC
-  text/base64.cpp protocol/certificate.cpp protocol/client_protocol.cpp protocol/endpoint.cpp text/escape.cpp protocol/feed_protocol.cpp protocol/feed_rows.cpp base/file_watch.cpp
+  text/base64.cpp protocol/certificate.cpp protocol/client_protocol.cpp protocol/endpoint.cpp protocol/error.cpp
+  text/escape.cpp protocol/feed_protocol.cpp protocol/feed_rows.cpp base/file_watch.cpp
   text/encoding.cpp text/format_instance.cpp text/small_file.cpp text/text_scan.cpp protocol/msgpack/field_reader.cpp
   reading/cursor.cpp reading/erased_line.cpp reading/field_names.cpp reading/named_reader.cpp reading/round_text.cpp
   reading/source.cpp reading/tailer.cpp)

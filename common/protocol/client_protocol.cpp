@@ -19,37 +19,6 @@ constexpr std::uint32_t hello_fields_max = 6;  ///< the last field contains the 
 constexpr std::size_t hello_options_bytes_max = 4096;
 constexpr std::size_t fingerprint_bytes_max = 64;
 
-struct RejectName {
-    RejectCode code;
-    std::string_view name;
-    bool final;
-};
-constexpr std::array reject_names{
-    RejectName{RejectCode::too_large, "too_large", true},
-    RejectName{RejectCode::malformed, "malformed", true},
-    RejectName{RejectCode::conflict, "conflict", true},
-    RejectName{RejectCode::session_retired, "session_retired", true},
-    RejectName{RejectCode::wrong_name, "wrong_name", true},
-    RejectName{RejectCode::other_ledger, "other_ledger", true},
-    RejectName{RejectCode::other_history, "other_history", true},
-    RejectName{RejectCode::gap, "gap", false},
-    RejectName{RejectCode::hello_first, "hello_first", false},
-    RejectName{RejectCode::no_ring, "no_ring", false},
-    RejectName{RejectCode::too_many_sessions, "too_many_sessions", false},
-    RejectName{RejectCode::shutting_down, "shutting_down", false},
-    RejectName{RejectCode::disk_full, "disk_full", false},
-    RejectName{RejectCode::ledger_away, "ledger_away", false},
-    RejectName{RejectCode::needs_key, "needs_key", false},
-    RejectName{RejectCode::busy, "busy", false},
-    RejectName{RejectCode::unknown, "unknown", false},
-};
-
-const RejectName& entry_of(RejectCode code) {
-    const auto entry = std::ranges::find(reject_names, code, &RejectName::code);
-    ANEL_ASSERT(entry != reject_names.end());
-    return *entry;
-}
-
 std::unexpected<Error> bad(std::string text, ErrorCode code = ErrorCode::malformed) {
     return failure(code, std::move(text));
 }
@@ -474,12 +443,9 @@ static void put(Packer& packer, const SequenceRuns& runs) {
     }
 }
 
-std::string_view name_of(RejectCode code) { return entry_of(code).name; }
-bool is_final(RejectCode code) { return entry_of(code).final; }
-
 std::optional<RejectCode> reject_code_named(std::string_view name) {
-    for (const auto& entry : reject_names) {
-        if (entry.name == name) return entry.code;
+    for (int code = 0; RejectCode{code} <= RejectCode::unknown; ++code) {
+        if (name_of(RejectCode{code}) == name) return RejectCode{code};
     }
     return std::nullopt;
 }

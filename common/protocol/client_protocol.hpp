@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "anel/error.hpp"
 #include "anel/ids.hpp"
 #include "common/base/blob.hpp"
 #include "common/base/result.hpp"
@@ -158,30 +159,11 @@ inline constexpr std::string_view rotate_prefix = "rotate/";
 
 // --- from a node ---------------------------------------------------------------------------------
 
-enum class RejectCode {
-    // Permanent errors: retrying the same request will not help.
-    too_large,
-    malformed,
-    conflict,
-    session_retired,
-    wrong_name,     ///< the client's key does not allow this client id
-    other_ledger,   ///< the hello's cursor belongs to a different ring's ledger
-    other_history,  ///< the cursor is no longer in the ledger, because an older state was restored
-    // Temporary errors: retry later, or on another node.
-    gap,
-    hello_first,
-    no_ring,
-    too_many_sessions,
-    shutting_down,
-    disk_full,
-    ledger_away,  ///< the servers that store the replicated ledger are not responding
-    needs_key,    ///< the ring has no keys, and the client is not a local user who may read output.txt
-    busy,         ///< only for plain text and keyed pushes; a session gets a Busy reply instead
-    unknown,      ///< only for plain text and keyed pushes: the node cannot tell whether they will be stored
-};
-[[nodiscard]] std::string_view name_of(RejectCode code);
+/// Nodes send only the codes up to `unknown`.
+using RejectCode = client::Code;
+/// Returns nullopt unless a node can send this code.
 [[nodiscard]] std::optional<RejectCode> reject_code_named(std::string_view name);
-[[nodiscard]] bool is_final(RejectCode code);
+[[nodiscard]] constexpr bool is_final(RejectCode code) { return code <= RejectCode::other_history; }
 
 struct Welcome {
     std::string client_id;

@@ -132,6 +132,19 @@ BOOST_AUTO_TEST_CASE(replies_to_plain_text_are_lines_of_text) {
     BOOST_TEST(is_plain_text(encode(ClientReply{TextOk{{42}}})));
 }
 
+BOOST_AUTO_TEST_CASE(each_error_code_has_the_name_of_its_enumerator) {
+    std::ifstream header{ANEL_DOCS "/../common/include/anel/error.hpp"};
+    std::string line;
+    while (std::getline(header, line) && line != "enum class Code {") {
+    }
+    int code = 0;
+    while (std::getline(header, line) && line != "};") {
+        if (line.empty() || line.starts_with("    //")) continue;
+        BOOST_TEST(name_of(client::Code{code++}) == line.substr(4, line.find(',') - 4));
+    }
+    BOOST_TEST((client::Code{code - 1} == client::Code::state_not_saved));
+}
+
 BOOST_AUTO_TEST_CASE(each_reject_code_has_a_unique_name) {
     std::set<std::string_view> names;
     std::size_t final_codes = 0;
@@ -146,7 +159,7 @@ BOOST_AUTO_TEST_CASE(each_reject_code_has_a_unique_name) {
     BOOST_TEST(is_final(RejectCode::malformed));
     BOOST_TEST(is_final(RejectCode::conflict));
     BOOST_TEST(is_final(RejectCode::session_retired));
-    for (const auto* unknown : {"", "nothing", "gapp", "ga", "Gap"})
+    for (const auto* unknown : {"", "nothing", "gapp", "ga", "Gap", "unsupported", "timeout"})
         BOOST_TEST(!reject_code_named(unknown).has_value());
 }
 

@@ -289,7 +289,7 @@ Term term_of(const ClientReply& reply) {
             },
             [](const Reject& reject) {
                 return Term{"reject"}("client", reject.client_id)("sequence", reject.sequence)(
-                    "code", Term{std::string{anel::name_of(reject.code)}})("text", reject.text);
+                    "code", Term{std::string{client::name_of(reject.code)}})("text", reject.text);
             },
             [](const KeyedAck& ack) { return Term{"keyed_ack"}("client", ack.client_id)("first", ack.first); },
             [](const KeyedReject& reject) {
@@ -298,7 +298,7 @@ Term term_of(const ClientReply& reply) {
             [](const ByeReply& bye_reply) { return Term{"byed"}("client", bye_reply.client_id); },
             [](const TextOk& ok) { return Term{"ok"}("sequence", ok.sequence); },
             [](const TextError& error) {
-                return Term{"err"}("code", Term{std::string{anel::name_of(error.code)}})("text", error.text);
+                return Term{"err"}("code", Term{std::string{client::name_of(error.code)}})("text", error.text);
             },
             [](const StatusReply& status) { return Term{"status"}("json", status.json); },
             [](const NodesReply&) { return Term{"nodes"}; },

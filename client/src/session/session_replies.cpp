@@ -14,30 +14,7 @@ namespace {
 constexpr std::size_t hellos_in_row_max = 3;
 constexpr auto busy_text = "the node is temporarily not accepting messages";
 
-Code code_of(RejectCode code) {
-    switch (code) {
-        case RejectCode::too_large: return Code::too_large;
-        case RejectCode::malformed: return Code::malformed;
-        case RejectCode::conflict: return Code::conflict;
-        case RejectCode::session_retired: return Code::session_retired;
-        case RejectCode::wrong_name: return Code::wrong_name;
-        case RejectCode::other_ledger: return Code::other_ledger;
-        case RejectCode::other_history: return Code::other_history;
-        case RejectCode::gap: return Code::gap;
-        case RejectCode::hello_first: return Code::hello_first;
-        case RejectCode::no_ring: return Code::no_ring;
-        case RejectCode::too_many_sessions: return Code::too_many_sessions;
-        case RejectCode::shutting_down: return Code::shutting_down;
-        case RejectCode::disk_full: return Code::disk_full;
-        case RejectCode::ledger_away: return Code::ledger_away;
-        case RejectCode::needs_key: return Code::needs_key;
-        case RejectCode::busy: return Code::busy;
-        case RejectCode::unknown: break;
-    }
-    return Code::unsupported;
-}
-
-ClientError error_of(const Reject& reject) { return {code_of(reject.code), reject.text}; }
+ClientError error_of(const Reject& reject) { return {reject.code, reject.text}; }
 
 }  // namespace
 
@@ -226,12 +203,12 @@ void Session::on_reply(const KeyedAck& ack, Instant now, Actions& actions) {
 void Session::on_reply(const KeyedReject& reject, Instant now, Actions& actions) {
     const Ordinal ordinal{reject.request};
     if (keyed_in_flight_.erase(ordinal) == 0) return;
-    ClientError error{reject.code == RejectCode::unknown ? Code::no_ring : code_of(reject.code), reject.text};
-    if (reject.code == RejectCode::conflict) error.code = Code::idempotency_conflict;  // the session is not affected
+    ClientError error{reject.code == Code::unknown ? Code::no_ring : reject.code, reject.text};
+    if (reject.code == Code::conflict) error.code = Code::idempotency_conflict;  // the session is not affected
     if (is_final(reject.code)) {
         settle_keyed({ordinal, ordinal, Refused{error}}, actions);
         made_progress(now, actions);
-    } else if (reject.code != RejectCode::busy) {
+    } else if (reject.code != Code::busy) {
         fail_over(error, now, actions);
     } else if (state_ == LinkState::pushing) {
         pause_for(keyed_pause_.get(), now);
@@ -278,7 +255,7 @@ void Session::pause_for(Duration time, Instant now) {
 /// instance.
 void Session::lose_session(const Reject& reject, Instant now, Actions& actions) {
     // Another instance claimed this client id in the same round. Retry, since the other process may have exited by now.
-    if (sent_.value == 0 && reject.code == RejectCode::conflict) {
+    if (sent_.value == 0 && reject.code == Code::conflict) {
         fail_over(error_of(reject), now, actions);
         return;
     }
@@ -343,38 +320,32 @@ void Session::renew_instance(Instant now, Actions& actions) {
 
 void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
     switch (reject.code) {
-        case RejectCode::too_large:
-        case RejectCode::malformed: on_refused_batch(reject, now, actions); return;
-        case RejectCode::session_retired:
+        case Code::too_large:
+        case Code::malformed: on_refused_batch(reject, now, actions); return;
+        case Code::session_retired:
             // If we are closing, the session is already gone, so no bye is needed.
             if (leave_requested_ && unsettled_messages_ == 0) finish_leaving(actions);
             else lose_session(reject, now, actions);
             return;
-        case RejectCode::conflict: lose_session(reject, now, actions); return;
-        case RejectCode::wrong_name: end(error_of(reject), actions); return;
-        case RejectCode::other_history: {
+        case Code::conflict: lose_session(reject, now, actions); return;
+        case Code::wrong_name: end(error_of(reject), actions); return;
+        case Code::other_history: {
             const auto first =
                 reject.sequence.value == 0 ? std::nullopt : std::optional{Sequence{reject.sequence.value}};
             lose_history({first, cursor_.sequence, reject.text}, now, actions);
             return;
         }
-        case RejectCode::gap:
-        case RejectCode::hello_first:
+        case Code::gap:
+        case Code::hello_first:
             // If the rejection has a sequence, it refers to a batch that we sent before our hello, so keep waiting for
             // the welcome. Otherwise, the hello itself was rejected, because the session changed while it was queued.
             if (state_ == LinkState::greeting && reject.sequence.value != 0) return;
             if (hellos_in_row_ >= hellos_in_row_max) fail_over(error_of(reject), now, actions);
             else greet(now, actions);
             return;
-        case RejectCode::other_ledger: pass_over(error_of(reject), now, actions); return;
-        case RejectCode::needs_key: lack_key(error_of(reject), now, actions); return;
-        case RejectCode::busy:  // nodes never send these two to a session
-        case RejectCode::unknown:
-        case RejectCode::no_ring:
-        case RejectCode::too_many_sessions:
-        case RejectCode::shutting_down:
-        case RejectCode::disk_full:
-        case RejectCode::ledger_away:
+        case Code::other_ledger: pass_over(error_of(reject), now, actions); return;
+        case Code::needs_key: lack_key(error_of(reject), now, actions); return;
+        default:  // another node may accept the request
             forget_suspected_loss();
             fail_over(error_of(reject), now, actions);
             return;

@@ -121,7 +121,7 @@ void take_turns_for(const std::vector<TestNode*>& shells, std::chrono::milliseco
     }
 }
 
-zmq::socket_t client(zmq::context_t& context, zmq::socket_type type, std::uint16_t port) {
+zmq::socket_t connected(zmq::context_t& context, zmq::socket_type type, std::uint16_t port) {
     zmq::socket_t socket{context, type};
     socket.set(zmq::sockopt::linger, 0);
     socket.set(zmq::sockopt::rcvtimeo, testing::timeout_ms);
@@ -298,8 +298,8 @@ BOOST_AUTO_TEST_CASE(without_a_configured_client_port_a_node_takes_the_next_free
 
 BOOST_AUTO_TEST_CASE(dealer_and_req_sockets_both_get_replies) {
     auto zero = make(0, 10);
-    auto dealer = client(context, zmq::socket_type::dealer, zero.client_port);
-    auto req = client(context, zmq::socket_type::req, zero.client_port);
+    auto dealer = connected(context, zmq::socket_type::dealer, zero.client_port);
+    auto req = connected(context, zmq::socket_type::req, zero.client_port);
     dealer.send(zmq::str_buffer("from dealer"), zmq::send_flags::none);
     req.send(zmq::str_buffer("from req"), zmq::send_flags::none);
     BOOST_REQUIRE(until({&zero}, [&] { return zero.clients.size() == 2; }));
@@ -341,7 +341,7 @@ BOOST_AUTO_TEST_CASE(a_client_can_reconnect_with_its_routing_id_before_the_old_c
 
 BOOST_AUTO_TEST_CASE(messages_of_too_many_frames_are_dropped_and_counted) {
     auto zero = make(0, 10);
-    auto dealer = client(context, zmq::socket_type::dealer, zero.client_port);
+    auto dealer = connected(context, zmq::socket_type::dealer, zero.client_port);
     for (int frames = 2; frames < 6; ++frames) {
         for (int frame = 1; frame < frames; ++frame) dealer.send(zmq::str_buffer("x"), zmq::send_flags::sndmore);
         dealer.send(zmq::str_buffer("y"), zmq::send_flags::none);
@@ -354,8 +354,8 @@ BOOST_AUTO_TEST_CASE(messages_of_too_many_frames_are_dropped_and_counted) {
 
 BOOST_AUTO_TEST_CASE(a_frame_over_the_limit_disconnects_only_its_sender) {
     auto zero = make(0, 10);
-    auto bad = client(context, zmq::socket_type::dealer, zero.client_port);
-    auto good = client(context, zmq::socket_type::dealer, zero.client_port);
+    auto bad = connected(context, zmq::socket_type::dealer, zero.client_port);
+    auto good = connected(context, zmq::socket_type::dealer, zero.client_port);
     bad.send(zmq::message_t{client_frame_bytes + 1}, zmq::send_flags::none);
     good.send(zmq::message_t{client_frame_bytes}, zmq::send_flags::none);
     BOOST_REQUIRE(until({&zero}, [&] { return !zero.clients.empty(); }));
@@ -368,7 +368,7 @@ BOOST_AUTO_TEST_CASE(a_frame_over_the_limit_disconnects_only_its_sender) {
 BOOST_AUTO_TEST_CASE(an_unresponsive_client_loses_its_connection_without_blocking_the_node) {
     auto zero = make(0, 10);
     {
-        auto dealer = client(context, zmq::socket_type::dealer, zero.client_port);
+        auto dealer = connected(context, zmq::socket_type::dealer, zero.client_port);
         dealer.set(zmq::sockopt::rcvhwm, 1);
         dealer.send(zmq::str_buffer("hello"), zmq::send_flags::none);
         BOOST_REQUIRE(until({&zero}, [&] { return !zero.clients.empty(); }));
@@ -393,7 +393,7 @@ BOOST_AUTO_TEST_CASE(an_unresponsive_client_loses_its_connection_without_blockin
 
 BOOST_AUTO_TEST_CASE(a_port_that_requires_keys_stays_closed_until_it_has_a_key_pair) {
     auto zero = make(0, 10);
-    const auto plain = client(context, zmq::socket_type::dealer, zero.client_port);
+    const auto plain = connected(context, zmq::socket_type::dealer, zero.client_port);
     BOOST_REQUIRE(until({&zero}, [&] { return zero.transport->counters().connections == 1; }));
     const auto key = *new_key_pair();
     ClientKeys keys{.needed = true, .clients = {{key.public_key, {"alice", {.ids = {"*"}}}}}, .own = {}};
@@ -442,7 +442,7 @@ BOOST_AUTO_TEST_CASE(generated_routing_ids_differ_after_each_restart) {
     const auto first_id = [&] {
         std::srand(1);  // as each process begins
         auto zero = make(0, 10);
-        auto dealer = client(context, zmq::socket_type::dealer, zero.client_port);
+        auto dealer = connected(context, zmq::socket_type::dealer, zero.client_port);
         dealer.send(zmq::str_buffer("hello"), zmq::send_flags::none);
         BOOST_REQUIRE(until({&zero}, [&] { return !zero.clients.empty(); }));
         return zero.clients.front().connection.routing_id;
@@ -454,7 +454,7 @@ BOOST_AUTO_TEST_CASE(a_port_accepts_only_status_requests_while_its_keys_are_stal
     auto zero = make(0, 10);
     BOOST_REQUIRE(
         zero.transport->set_client_keys({.clients = {}, .own = {}, .until = std::chrono::steady_clock::now()}));
-    auto dealer = client(context, zmq::socket_type::dealer, zero.client_port);
+    auto dealer = connected(context, zmq::socket_type::dealer, zero.client_port);
     dealer.send(zmq::str_buffer("hello"), zmq::send_flags::none);
     dealer.send(zmq::buffer(encode(StatusRequest{})), zmq::send_flags::none);
     BOOST_REQUIRE(until({&zero}, [&] { return !zero.clients.empty(); }));

@@ -319,13 +319,7 @@ void Client::on(const Reject& reject) {
     world_.tell([&] { return std::format("client {} <- reject {} {}", id_, name_of(reject.code), reject.text); });
     quiet_until_ = world_.now() + world_.random.between(1ms, 100ms);
     switch (reject.code) {
-        case RejectCode::too_large:
-        case RejectCode::malformed:
-        case RejectCode::wrong_name:
-        case RejectCode::needs_key:
-        case RejectCode::other_ledger:
-        case RejectCode::other_history:
-        case RejectCode::unknown:
+        default:
             throw Violation{
                 std::format("{}: a good request was refused: {} {}", id_, name_of(reject.code), reject.text)};
         case RejectCode::conflict:

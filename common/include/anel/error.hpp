@@ -1,4 +1,5 @@
-// The errors of the client library. Each has a machine-readable code and a human-readable message.
+// The errors of the client library, which include the nodes' rejections. Each has a machine-readable code and a
+// human-readable message.
 #pragma once
 
 #if __cplusplus < 202302L
@@ -14,23 +15,25 @@ namespace anel::client {
 
 /// The kind of a ClientError. Later versions may add more.
 enum class Code {
-    // Rejections from a node. See docs/reference/protocol.md, section 1.8.
+    // Permanent rejections from a node: retrying will not help. See docs/reference/protocol.md, section 1.8.
     too_large,
     malformed,
     conflict,
     session_retired,
-    wrong_name,
-    other_ledger,
-    other_history,
+    wrong_name,     ///< the client's key does not allow this client id
+    other_ledger,   ///< the hello's cursor belongs to a different ring's ledger
+    other_history,  ///< the cursor is no longer in the ledger, because an older state was restored
+    // Temporary rejections: retry later, or on another node.
     gap,
     hello_first,
     no_ring,
     too_many_sessions,
     shutting_down,
     disk_full,
-    ledger_away,
-    busy,
-    needs_key,
+    ledger_away,  ///< the servers that store the replicated ledger are not responding
+    needs_key,    ///< the ring has no keys, and the client is not a local user who may read output.txt
+    busy,         ///< the node cannot take more messages right now
+    unknown,      ///< the node cannot tell whether a message will be stored; this library reports `no_ring` instead
 
     unsupported,   ///< the node is newer than this client; the text contains its reply
     unreachable,   ///< a node cannot be reached, or does not answer
