@@ -1,50 +1,73 @@
 #include "programs/shared/reported_status.hpp"
 
-namespace anel::command {
+namespace anel {
 namespace {
 
+using Json = nlohmann::ordered_json;
+
+Json json_of(const auto& value) { return value; }
+
 template <class Value>
-bool read_field(const nlohmann::json& object, const char* key, Value& into) {
-    const auto found = object.find(key);
-    if (found == object.end() || found->is_null()) return false;
-    try {
-        into = found->template get<Value>();
-        return true;
-    } catch (const nlohmann::json::type_error&) {
-        return false;
-    }
+Json json_of(const std::optional<Value>& value) {
+    return value ? Json(*value) : Json();
 }
 
 template <class Value>
-void read_field(const nlohmann::json& object, const char* key, std::optional<Value>& into) {
+bool read_field(const Json& object, const char* key, Value& into) try {
+    const auto found = object.find(key);
+    if (found == object.end() || found->is_null()) return false;
+    into = found->template get<Value>();
+    return true;
+} catch (const Json::type_error&) {
+    return false;
+}
+
+template <class Value>
+void read_field(const Json& object, const char* key, std::optional<Value>& into) {
     if (Value value{}; read_field(object, key, value)) into = std::move(value);
 }
 
 }  // namespace
 
-/// Reads the field with the name of this member of `into`.
+#define ANEL_WRITE(member) json[#member] = json_of(from.member);
 #define ANEL_READ(member) read_field(json, #member, into.member);
+/// Converts these members to and from the fields with the same names.
+#define ANEL_FIELDS(Type, ...)                                                                          \
+    static void to_json(Json& json, const Type& from) { NLOHMANN_JSON_PASTE(ANEL_WRITE, __VA_ARGS__); } \
+    static void from_json(const Json& json, Type& into) { NLOHMANN_JSON_PASTE(ANEL_READ, __VA_ARGS__); }
 
-static void from_json(const nlohmann::json& json, ReportedStatus::LivingNode& into) {
-    NLOHMANN_JSON_PASTE(ANEL_READ, node, address, cluster_address)
-}
+ANEL_FIELDS(ReportedStatus::LivingNode, node, address, cluster_address, version, protocols)
+ANEL_FIELDS(ReportedStatus::Reader, name, sequence, behind, backup)
+ANEL_FIELDS(ReportedStatus, node, incarnation, version, commit, protocols, state, taking_pushes, refuses_because,
+            warnings, epoch, coordinator, members, incarnations, ledger, nodes_expected, segment, round, sequence,
+            durable_round, readers, backup_age_seconds, upload_age_seconds, holder, parked, pending_messages,
+            pending_bytes, sessions, idempotency_keys, idempotency_window_seconds, clients, connections, keys_needed,
+            open_to_network, power_cut_risk, connections_max, memory_bytes, memory_bytes_max, uptime_ms,
+            token_timeout_ms, mode, configured_mode, hop_delay_ms, overdue_after_ms, timing, format, settings, time_ms,
+            data, http_port, http_bind, living, folder_round, copies, copies_wanted, unreached)
 
-static void from_json(const nlohmann::json& json,
-                      ReportedStatus::Reader& into){NLOHMANN_JSON_PASTE(ANEL_READ, name, sequence, behind, backup)}
-
-ReportedStatus parse_status(nlohmann::json report) {
-    ReportedStatus into;
-    const auto& json = into.json = std::move(report);
-    NLOHMANN_JSON_PASTE(ANEL_READ, node, incarnation, version, commit, data, time_ms, http_port, http_bind, state,
-                        taking_pushes, refuses_because, warnings, open_to_network, power_cut_risk, epoch, members,
-                        incarnations, nodes_expected, living, mode, configured_mode, holder, parked, pending_messages,
-                        ledger, round, sequence, folder_round, readers, backup_age_seconds, upload_age_seconds,
-                        idempotency_window_seconds)
-    into.is_replicated = json.contains("copies");
-    if (json.contains("settings")) read_field(json.at("settings"), "summary", into.settings_summary);
-    return into;
-}
-
+#undef ANEL_FIELDS
 #undef ANEL_READ
+#undef ANEL_WRITE
 
-}  // namespace anel::command
+std::optional<std::string> ReportedStatus::settings_summary() const {
+    std::optional<std::string> summary;
+    read_field(settings, "summary", summary);
+    return summary;
+}
+
+Json as_json(const ReportedStatus& status) {
+    Json json = status;
+    for (const auto* key : {"folder_round", "copies", "copies_wanted", "unreached"}) {
+        if (json[key].is_null()) json.erase(key);
+    }
+    return json;
+}
+
+ReportedStatus parse_status(Json report) {
+    auto status = report.get<ReportedStatus>();
+    status.json = std::move(report);
+    return status;
+}
+
+}  // namespace anel

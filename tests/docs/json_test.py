@@ -232,7 +232,7 @@ class Page(unittest.TestCase):
     def test_the_documented_fields_for_a_ring_on_nats_match_the_source_code(self):
         source = (REPOSITORY / "programs/aneld/monitoring" / "report_text.cpp").read_text(encoding="utf-8")
         added = re.search(r"^void add_machines.*?^}", source, re.MULTILINE | re.DOTALL)[0]
-        self.assertEqual({(STATUS, name) for name in re.findall(r'json\["(\w+)"\]', added)}, ON_SEVERAL_MACHINES)
+        self.assertEqual({(STATUS, name) for name in re.findall(r"status\.(\w+)", added)}, ON_SEVERAL_MACHINES)
 
 
 if __name__ == "__main__":

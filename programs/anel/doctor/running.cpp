@@ -31,13 +31,13 @@ RunningNodes ask_running(const Settings& settings, int timeout_ms) {
     const auto here = RegisterFiles::living_in(settings.data);
     auto answers = ask_each(here, settings, timeout_ms);
     const auto* status = here.size() == 1 && answers.front().status ? &*answers.front().status : nullptr;
-    if (status == nullptr || !status->is_replicated) {
+    if (status == nullptr || !status->is_replicated()) {
         const bool is_alone_here = !settings.ledger.empty() && !here.empty();
         return {here, std::move(answers), is_alone_here ? here.begin()->first : running_of(settings, here), false};
     }
     const NodeId own{status->node};
     Registrations living;
-    for (const auto& one : status->living.value_or(std::vector<ReportedStatus::LivingNode>{})) {
+    for (const auto& one : status->living) {
         living[{one.node}] = {{}, one.cluster_address, one.address, {}};
     }
     // Reuse the local node's response instead of querying its advertised address, which may be wrong. Also add the node

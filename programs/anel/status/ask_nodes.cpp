@@ -33,7 +33,7 @@ NodeAnswer answer_of(const std::string& address, const ClientReply& reply) {
         return {address, std::nullopt, printable(reject->text), Cause::key};
     const auto* status = std::get_if<StatusReply>(&reply);
     if (status == nullptr) return {address, std::nullopt, "the response is not a status report"};
-    auto json = nlohmann::json::parse(std::string_view{status->json}, nullptr, false);
+    auto json = nlohmann::ordered_json::parse(std::string_view{status->json}, nullptr, false);
     if (!json.is_object()) return {address, std::nullopt, "its status is not a JSON object"};
     return {address, parse_status(std::move(json)), {}};
 }

@@ -158,11 +158,11 @@ Result<ChosenRing> ring_to_ask(const StatusOptions& options, int timeout_ms) {
 std::vector<NodeAnswer> ask_ring(const ChosenRing& ring, int timeout_ms, const StatusAccess& access) {
     if (ring.nodes.empty()) return {{ring.folder->name(), std::nullopt, "no node is running"}};
     auto found = ask_all(ring.nodes, timeout_ms, access, ring.folder.get());
-    const auto knows = [](const NodeAnswer& one) { return one.status && one.status->living; };
+    const auto knows = [](const NodeAnswer& one) { return one.status.has_value(); };
     const auto first = std::ranges::find_if(found, knows);
     if (ring.is_listed || first == found.end()) return found;
     std::vector<std::string> others;
-    for (const auto& living : *first->status->living) {
+    for (const auto& living : first->status->living) {
         const auto is_it = [&](const NodeAnswer& one) { return one.status && one.status->node == living.node; };
         if (std::ranges::none_of(found, is_it)) others.push_back(as_seen_from_here(living.address));
     }
@@ -205,7 +205,7 @@ int watch(const StatusOptions& options, int timeout_ms, const StatusAccess& acce
 /// On multiple machines, each data folder has its own tokens, unless a mounted secret overrides them.
 bool has_other_token(const NodeAnswer& node, const std::string& data, const HttpTokenFile& file) {
     std::error_code ignored;
-    if (!node.status->is_replicated || std::filesystem::exists(file.secret, ignored)) return false;
+    if (!node.status->is_replicated() || std::filesystem::exists(file.secret, ignored)) return false;
     return std::ranges::none_of(RegisterFiles::living_in(data), [&](const auto& own) {
         return std::format("{:016x}", own.second.incarnation.value) == node.status->incarnation;
     });

@@ -155,10 +155,10 @@ static std::vector<std::string> settings_lines(const std::vector<NodeAnswer>& an
     std::set<std::string> summaries;
     std::vector<std::string> lines;
     for (const auto& answer : answers) {
-        if (!answer.status || !answer.status->settings_summary) continue;
-        const auto& summary = *answer.status->settings_summary;
-        summaries.insert(summary);
-        lines.push_back(std::format("output at {}: {}", answer.address, summary));
+        const auto summary = answer.status.and_then(&ReportedStatus::settings_summary);
+        if (!summary) continue;
+        summaries.insert(*summary);
+        lines.push_back(std::format("output at {}: {}", answer.address, *summary));
     }
     return summaries.size() == 1 ? std::vector{"output: " + *summaries.begin()} : lines;
 }
@@ -183,11 +183,11 @@ static std::string mode_line(const std::vector<NodeAnswer>& answers) {
         join(strict, ","), join(fast, ","));
 }
 
-using SecondsField = std::optional<std::uint64_t> ReportedStatus::*;
+using SecondsField = std::optional<std::int64_t> ReportedStatus::*;
 
 /// Returns the smallest value that any node reports for this field.
-static std::optional<std::uint64_t> smallest_of(const std::vector<NodeAnswer>& answers, SecondsField field) {
-    std::optional<std::uint64_t> smallest;
+static std::optional<std::int64_t> smallest_of(const std::vector<NodeAnswer>& answers, SecondsField field) {
+    std::optional<std::int64_t> smallest;
     for (const auto& answer : answers) {
         const auto value = answer.status ? *answer.status.*field : std::nullopt;
         if (value) smallest = std::min(*value, smallest.value_or(*value));
@@ -195,8 +195,8 @@ static std::optional<std::uint64_t> smallest_of(const std::vector<NodeAnswer>& a
     return smallest;
 }
 
-static std::string rounded_age(std::uint64_t age_seconds) {
-    for (const auto& [seconds, unit] : {std::pair{86'400U, "days"}, {3'600U, "h"}, {60U, "min"}}) {
+static std::string rounded_age(std::int64_t age_seconds) {
+    for (const auto& [seconds, unit] : {std::pair{86'400, "days"}, {3'600, "h"}, {60, "min"}}) {
         if (age_seconds >= 2 * seconds) return std::format("{} {}", age_seconds / seconds, unit);
     }
     return std::format("{} s", age_seconds);
@@ -204,7 +204,7 @@ static std::string rounded_age(std::uint64_t age_seconds) {
 
 /// Describes the most recent backup or upload across all nodes. Returns an empty string if there is none.
 static std::string age_line(const std::vector<NodeAnswer>& answers, std::string_view what, SecondsField age) {
-    constexpr std::uint64_t never_seconds = std::uint64_t{50} * 365 * 86'400;  // the recorded time is 0
+    constexpr auto never_seconds = std::int64_t{50} * 365 * 86'400;  // the recorded time is 0
     const auto newest = smallest_of(answers, age);
     if (!newest) return {};
     return std::format("last {}: {}", what, *newest > never_seconds ? "never" : rounded_age(*newest) + " ago");
@@ -216,7 +216,7 @@ static std::vector<std::string> reader_lines(const std::vector<NodeAnswer>& answ
     std::vector<std::string> lines;
     for (const auto& answer : answers) {
         if (!answer.status) continue;
-        const auto where = answer.status->is_replicated ? " at " + answer.address : std::string{};
+        const auto where = answer.status->is_replicated() ? " at " + answer.address : std::string{};
         for (const auto& reader : answer.status->readers) {
             const auto who = reader.name + where;
             if (!reported.insert(who).second) continue;

@@ -5,7 +5,6 @@
 
 #include "common/os/clock.hpp"
 #include "programs/aneld/monitoring/report_text.hpp"
-#include "ring/core/version.hpp"
 
 namespace anel {
 namespace {
@@ -13,6 +12,7 @@ namespace {
 using prometheus::ClientMetric;
 using prometheus::MetricFamily;
 using prometheus::MetricType;
+using Reader = ReportedStatus::Reader;
 
 constexpr double seconds_per_us = 1e-6;
 
@@ -52,13 +52,14 @@ public:
         metric.gauge.value = 1;
     }
     /// Adds one gauge per reader, labelled with the reader's name.
-    void of_readers(const char* name, const char* help, const std::vector<ReaderName>& readers, const auto& value_of) {
+    void of_readers(const char* name, const char* help, const std::vector<Reader>& readers,
+                    std::uint64_t Reader::* value) {
         if (readers.empty()) return;
         auto& family = families_.emplace_back(MetricFamily{std::string{"anel_"} + name, help, MetricType::Gauge, {}});
         for (const auto& reader : readers) {
             auto& metric = family.metric.emplace_back();
             metric.label.push_back({"reader", reader.name});
-            metric.gauge.value = static_cast<double>(value_of(reader));
+            metric.gauge.value = static_cast<double>(reader.*value);
         }
     }
     [[nodiscard]] std::string text() const { return prometheus::TextSerializer{}.Serialize(families_); }
@@ -77,52 +78,49 @@ private:
     std::vector<MetricFamily> families_;
 };
 
-void put_state(Families& out, const Report& report, const ProcessInfo& process) {
-    const auto& node = report.node;
-    out.labelled("build_info", "The Anel version, as a label; the value is always 1.", "version", this_build().version);
+void put_state(Families& out, const ReportedStatus& status, const Report& report, const ProcessInfo& process) {
+    out.labelled("build_info", "The Anel version, as a label; the value is always 1.", "version", status.version);
     out.gauge("start_time_seconds", "Start time of this process, in Unix seconds.",
               static_cast<double>(process.started.wall_us) * seconds_per_us);
     out.gauge("time_seconds", "Current time on this node, in Unix seconds.",
               static_cast<double>(moment_now().wall_us) * seconds_per_us);
-    out.labelled("state", "The state of this node, as a label; the value is always 1.", "state", state_of(node));
-    out.gauge("taking_pushes", "1 while this node accepts messages from clients.", is_ready(node.readiness));
-    out.gauge("epoch", "The current epoch.", node.view ? node.view->epoch.value : node.tip.epoch.value);
-    out.gauge("members", "Number of nodes currently in the ring.", node.view ? node.view->members.size() : 0);
-    out.gauge("nodes_expected", "Expected number of nodes, or 0 if not set.", process.settings.nodes_expected);
-    out.gauge("holder", "1 while this node holds the token.", node.holder);
-    out.gauge("round", "The latest written round known to this node.", node.tip.round.value);
-    out.gauge("durable_round", "The highest round known to be durable.", node.durable.value);
-    out.gauge("sequence", "Sequence number of the last message written.", node.tip.sequence.value);
-    out.gauge("pending_messages", "Messages accepted by this node but not yet written.", node.pending_messages);
+    out.labelled("state", "The state of this node, as a label; the value is always 1.", "state", status.state);
+    out.gauge("taking_pushes", "1 while this node accepts messages from clients.", status.taking_pushes);
+    out.gauge("epoch", "The current epoch.", status.epoch);
+    out.gauge("members", "Number of nodes currently in the ring.", status.members.size());
+    out.gauge("nodes_expected", "Expected number of nodes, or 0 if not set.", status.nodes_expected);
+    out.gauge("holder", "1 while this node holds the token.", status.holder);
+    out.gauge("round", "The latest written round known to this node.", status.round);
+    out.gauge("durable_round", "The highest round known to be durable.", status.durable_round);
+    out.gauge("sequence", "Sequence number of the last message written.", status.sequence);
+    out.gauge("pending_messages", "Messages accepted by this node but not yet written.", status.pending_messages);
     out.gauge("pending_bytes", "Total size of the messages accepted by this node but not yet written.",
-              node.pending_bytes);
-    out.gauge("sessions", "Number of client sessions in the ledger.", node.sessions);
+              status.pending_bytes);
+    out.gauge("sessions", "Number of client sessions in the ledger.", status.sessions);
     out.gauge("sessions_resumable",
               "Sessions that are not ephemeral and were used within the last day, so they cannot be evicted.",
-              node.resumable_sessions);
+              report.node.resumable_sessions);
     out.gauge("sessions_limit", "Maximum number of sessions.", process.settings.node.sessions);
-    out.gauge("idempotency_keys", "Number of idempotency keys that the ledger remembers.", node.idempotency_keys);
-    if (node.idempotency_window) {
+    out.gauge("idempotency_keys", "Number of idempotency keys that the ledger remembers.", status.idempotency_keys);
+    if (status.idempotency_window_seconds) {
         out.gauge("idempotency_window_seconds",
                   "Age up to which the idempotency keys of every sender are remembered, once there are 100,000.",
-                  node.idempotency_window->count());
+                  *status.idempotency_window_seconds);
     }
-    out.gauge("clients", "Number of client ids tracked by this node.", node.clients);
-    out.gauge("connections", "Open client connections.", report.transport.connections);
-    out.gauge("memory_bytes", "Resident memory of this process.", resident_bytes());
-    out.gauge("memory_bytes_max", "Memory limit of this process (the memory_bytes setting).",
-              process.settings.memory_bytes);
+    out.gauge("clients", "Number of client ids tracked by this node.", status.clients);
+    out.gauge("connections", "Open client connections.", status.connections);
+    out.gauge("memory_bytes", "Resident memory of this process.", status.memory_bytes);
+    out.gauge("memory_bytes_max", "Memory limit of this process (the memory_bytes setting).", status.memory_bytes_max);
 }
 
-void put_warnings(Families& out, const Report& report, const ProcessInfo& process) {
-    const auto health = process.health.now();
-    out.gauge("warnings", "Number of active warnings; run anel status to list them.",
-              warnings_of(report, process).size());
+void put_warnings(Families& out, const ReportedStatus& status, const Report& report) {
+    out.gauge("warnings", "Number of active warnings; run anel status to list them.", status.warnings.size());
     out.gauge("slow_acks", "1 if acks at this node have been taking over 0.5 s for about half a minute.",
               report.slow_acks);
-    out.gauge("log_copies", "Number of up-to-date replicas of the NATS stream, or 0 if unknown.", health.copies());
+    out.gauge("log_copies", "Number of up-to-date replicas of the NATS stream, or 0 if unknown.",
+              status.copies.value_or(0));
     out.gauge("log_copies_wanted", "Configured number of replicas of the NATS stream, or 0 without NATS.",
-              health.copies_wanted());
+              status.copies_wanted.value_or(0));
 }
 
 void put_folder(Families& out, const FolderReport& scan, const NodeConfig& config) {
@@ -240,26 +238,27 @@ void put_output_feed(Families& out, const FeedMetrics& feed) {
     out.counter("feed_dropped_total", "Responses dropped because the reader had disconnected.", feed.dropped.load());
 }
 
-void put_readers(Families& out, const std::vector<ReaderName>& readers, Sequence end) {
+void put_readers(Families& out, const std::vector<Reader>& readers) {
     out.of_readers("reader_sequence", "Sequence number of the last message that a named reader has processed.", readers,
-                   [](const ReaderName& reader) { return reader.committed_to.value; });
+                   &Reader::sequence);
     out.of_readers("reader_behind_messages", "Messages that a named reader has not yet processed.", readers,
-                   [end](const ReaderName& reader) { return reader.behind(end); });
+                   &Reader::behind);
 }
 
 }  // namespace
 
 std::string metrics_text(const Report& report, const ProcessInfo& process) {
     Families out;
-    put_state(out, report, process);
-    put_warnings(out, report, process);
+    const auto status = status_of(report, process);
+    put_state(out, status, report, process);
+    put_warnings(out, status, report);
     put_folder(out, report.folder, process.settings.node);
     put_histograms(out, report, process);
     put_ring_counters(out, report.ring);
     put_transport_counters(out, report.transport);
     put_refusals(out, report.refusals);
     put_output_feed(out, process.output_feed);
-    put_readers(out, report.folder.readers, report.node.tip.sequence);
+    put_readers(out, status.readers);
     return out.text();
 }
 

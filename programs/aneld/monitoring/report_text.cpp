@@ -35,29 +35,12 @@ nlohmann::ordered_json timing_json(const Timing& timing) {
             {"leave_timeout", ms(timing.leave_timeout)}};
 }
 
-nlohmann::ordered_json readers_json(const std::vector<ReaderName>& readers, Sequence end) {
-    auto list = nlohmann::ordered_json::array();
-    for (const auto& reader : readers) {
-        list.push_back({{"name", reader.name},
-                        {"sequence", reader.committed_to.value},
-                        {"behind", reader.behind(end)},
-                        {"backup", reader.is_hold() ? nlohmann::ordered_json(reader.backup) : nullptr}});
-    }
-    return list;
+std::optional<std::int64_t> seconds_of(std::optional<std::chrono::seconds> time) {
+    return time.transform(&std::chrono::seconds::count);
 }
 
-/// Adds the fields that are specific to multi-machine rings.
-void add_machines(nlohmann::ordered_json& json, const Report& report, const ClusterHealth& health) {
-    if (report.replica) json["folder_round"] = report.replica->stored.value;
-    json["copies"] = health.copies();
-    json["copies_wanted"] = health.copies_wanted();
-    json["unreached"] = nlohmann::ordered_json::array();
-    for (const auto node : health.unreached()) json["unreached"].push_back(node.value);
-}
-
-}  // namespace
-
-std::optional<std::string_view> refuses_because(Readiness readiness) {
+/// Returns the reason why the node is rejecting messages, or nullopt if it accepts them.
+std::optional<std::string> refuses_because(Readiness readiness) {
     switch (readiness) {
         case Readiness::ready:
         case Readiness::slow_ledger: return std::nullopt;
@@ -93,87 +76,83 @@ std::vector<std::string> warnings_of(const Report& report, const ProcessInfo& pr
     return lines;
 }
 
-nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& process) {
+/// Adds the fields that are specific to multi-machine rings.
+void add_machines(ReportedStatus& status, const Report& report, const ClusterHealth& health) {
+    if (report.replica) status.folder_round = report.replica->stored.value;
+    status.copies = health.copies();
+    status.copies_wanted = health.copies_wanted();
+    status.unreached.emplace();
+    for (const auto node : health.unreached()) status.unreached->push_back(node.value);
+}
+
+}  // namespace
+
+ReportedStatus status_of(const Report& report, const ProcessInfo& process) {
     const auto& node = report.node;
-    const auto& config = process.settings.node;
-    auto members = nlohmann::ordered_json::array();
-    auto incarnations = nlohmann::ordered_json::array();
+    const auto& settings = process.settings;
+    const auto& config = settings.node;
+    ReportedStatus status{
+        .node = config.self.value,
+        .incarnation = std::format("{:016x}", process.incarnation.value),
+        .version = this_build().version,
+        .commit = this_build().commit,
+        .protocols = this_build().protocols,
+        .state = std::string{state_of(node)},
+        .taking_pushes = is_ready(node.readiness),
+        .refuses_because = refuses_because(node.readiness),
+        .warnings = warnings_of(report, process),
+        .epoch = node.view ? node.view->epoch.value : node.tip.epoch.value,
+        .ledger = hash_text(report.ledger.value),
+        .nodes_expected = settings.nodes_expected,
+        .segment = node.tip.segment.value,
+        .round = node.tip.round.value,
+        .sequence = node.tip.sequence.value,
+        .durable_round = node.durable.value,
+        .backup_age_seconds = seconds_of(report.folder.backup_age),
+        .upload_age_seconds = seconds_of(report.folder.upload_age),
+        .holder = node.holder,
+        .parked = node.parked,
+        .pending_messages = node.pending_messages,
+        .pending_bytes = node.pending_bytes,
+        .sessions = node.sessions,
+        .idempotency_keys = node.idempotency_keys,
+        .idempotency_window_seconds = seconds_of(node.idempotency_window),
+        .clients = node.clients,
+        .connections = report.transport.connections,
+        .keys_needed = report.keys_needed,
+        .open_to_network = report.open,
+        .power_cut_risk = process.power_cut_risk.empty() ? std::nullopt : std::optional{process.power_cut_risk},
+        .connections_max = settings.connections,
+        .memory_bytes = resident_bytes(),
+        .memory_bytes_max = settings.memory_bytes,
+        .uptime_ms = ms(steady_now() - process.started.steady),
+        .token_timeout_ms = ms(config.timing.token_timeout),
+        .mode = std::string{name_of(node.view ? node.view->mode : config.mode)},
+        .configured_mode = std::string{name_of(config.mode)},
+        .hop_delay_ms = ms(settings.hop_delay),
+        .overdue_after_ms = ms(node.overdue_after),
+        .timing = timing_json(config.timing),
+        .format = std::string{name_of(config.format)},
+        .settings = settings_json<nlohmann::ordered_json>(config.format, report.folder.settings),
+        .time_ms = moment_now().wall_us / 1000,
+        .data = settings.data,
+        .http_port = settings.http_port,
+        .http_bind = settings.http_bind};
     if (node.view) {
+        status.coordinator = node.view->coordinator.value;
         for (const auto& member : node.view->members) {
-            members.push_back(member.id.value);
-            incarnations.push_back(std::format("{:016x}", member.incarnation.value));
+            status.members.push_back(member.id.value);
+            status.incarnations.push_back(std::format("{:016x}", member.incarnation.value));
         }
     }
-    const auto why = refuses_because(node.readiness);
-    const auto& retention = report.folder;
-    nlohmann::ordered_json json{
-        {"node", config.self.value},
-        {"incarnation", std::format("{:016x}", process.incarnation.value)},
-        {"version", this_build().version},
-        {"commit", this_build().commit},
-        {"protocols", this_build().protocols},
-        {"state", state_of(node)},
-        {"taking_pushes", !why},
-        {"refuses_because", why ? nlohmann::ordered_json(*why) : nullptr},
-        {"warnings", warnings_of(report, process)},
-        {"epoch", node.tip.epoch.value},
-        {"coordinator", nullptr},
-        {"members", members},
-        {"incarnations", incarnations},
-        {"ledger", hash_text(report.ledger.value)},
-        {"nodes_expected", process.settings.nodes_expected},
-        {"segment", node.tip.segment.value},
-        {"round", node.tip.round.value},
-        {"sequence", node.tip.sequence.value},
-        {"durable_round", node.durable.value},
-        {"readers", readers_json(retention.readers, node.tip.sequence)},
-        {"backup_age_seconds", retention.backup_age ? nlohmann::ordered_json(retention.backup_age->count()) : nullptr},
-        {"upload_age_seconds", retention.upload_age ? nlohmann::ordered_json(retention.upload_age->count()) : nullptr},
-        {"holder", node.holder},
-        {"parked", node.parked},
-        {"pending_messages", node.pending_messages},
-        {"pending_bytes", node.pending_bytes},
-        {"sessions", node.sessions},
-        {"idempotency_keys", node.idempotency_keys},
-        {"idempotency_window_seconds",
-         node.idempotency_window ? nlohmann::ordered_json(node.idempotency_window->count()) : nullptr},
-        {"clients", node.clients},
-        {"connections", report.transport.connections},
-        {"keys_needed", report.keys_needed},
-        {"open_to_network", report.open},
-        {"power_cut_risk",
-         process.power_cut_risk.empty() ? nlohmann::ordered_json{} : nlohmann::ordered_json(process.power_cut_risk)},
-        {"connections_max", process.settings.connections},
-        {"memory_bytes", resident_bytes()},
-        {"memory_bytes_max", process.settings.memory_bytes},
-        {"uptime_ms", ms(steady_now() - process.started.steady)},
-        {"token_timeout_ms", ms(config.timing.token_timeout)},
-        {"mode", name_of(node.view ? node.view->mode : config.mode)},
-        {"configured_mode", name_of(config.mode)},
-        {"hop_delay_ms", ms(process.settings.hop_delay)},
-        {"overdue_after_ms", ms(node.overdue_after)},
-        {"timing", timing_json(config.timing)},
-        {"format", name_of(config.format)},
-        {"settings", settings_json<nlohmann::ordered_json>(config.format, retention.settings)},
-        {"time_ms", moment_now().wall_us / 1000},
-        {"data", process.settings.data},
-        {"http_port", process.settings.http_port},
-        {"http_bind", process.settings.http_bind},
-    };
-    if (node.view) {
-        json["epoch"] = node.view->epoch.value;
-        json["coordinator"] = node.view->coordinator.value;
+    for (const auto& reader : report.folder.readers) {
+        status.readers.push_back({reader.name, reader.committed_to.value, reader.behind(node.tip.sequence)});
+        if (reader.is_hold()) status.readers.back().backup = reader.backup;
     }
-    json["living"] = nlohmann::ordered_json::array();
-    for (const auto& [id, at] : report.living) {
-        json["living"].push_back({{"node", id.value},
-                                  {"address", at.clients},
-                                  {"cluster_address", at.nodes},
-                                  {"version", at.version},
-                                  {"protocols", at.protocols}});
-    }
-    if (config.remote_ledger) add_machines(json, report, process.health.now());
-    return json;
+    for (const auto& [id, at] : report.living)
+        status.living.push_back({id.value, at.clients, at.nodes, at.version, at.protocols});
+    if (config.remote_ledger) add_machines(status, report, process.health.now());
+    return status;
 }
 
 std::string as_text(const nlohmann::ordered_json& json) {
@@ -181,7 +160,7 @@ std::string as_text(const nlohmann::ordered_json& json) {
 }
 
 std::string status_json(const Report& report, const ProcessInfo& process) {
-    return as_text(status_object(report, process));
+    return as_text(as_json(status_of(report, process)));
 }
 
 namespace {
@@ -276,7 +255,7 @@ Json views_of(const std::deque<ViewSeen>& views) {
 
 std::string metrics_json(const Report& report, const ProcessInfo& process) {
     const auto& ring = report.ring;
-    auto status = status_object(report, process);
+    auto status = as_json(status_of(report, process));
     status.erase("timing");
     status.erase("living");
     auto living = nlohmann::ordered_json::array();

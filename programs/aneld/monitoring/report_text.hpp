@@ -2,8 +2,6 @@
 #pragma once
 
 #include <functional>
-#include <nlohmann/json_fwd.hpp>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,6 +9,7 @@
 #include "programs/aneld/feed/feed_metrics.hpp"
 #include "programs/aneld/monitoring/cluster_health.hpp"
 #include "programs/aneld/monitoring/report.hpp"
+#include "programs/shared/reported_status.hpp"
 #include "programs/shared/settings/settings.hpp"
 
 namespace anel {
@@ -29,13 +28,7 @@ struct ProcessInfo {
     std::string power_cut_risk;  ///< why the data folder is unsafe on power loss; empty if no risk is known
 };
 
-/// Returns the name of the node's state, such as "operational".
-[[nodiscard]] std::string_view state_of(const NodeStatus& status);
-/// Returns the reason why the node is rejecting messages, or nullopt if it accepts them.
-[[nodiscard]] std::optional<std::string_view> refuses_because(Readiness readiness);
-/// Returns the node's warnings. A node with warnings may still accept messages.
-[[nodiscard]] std::vector<std::string> warnings_of(const Report& report, const ProcessInfo& process);
-[[nodiscard]] nlohmann::ordered_json status_object(const Report& report, const ProcessInfo& process);
+[[nodiscard]] ReportedStatus status_of(const Report& report, const ProcessInfo& process);
 /// Serializes JSON on one line, replacing invalid UTF-8 with U+FFFD.
 [[nodiscard]] std::string as_text(const nlohmann::ordered_json& json);
 

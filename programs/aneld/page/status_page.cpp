@@ -181,10 +181,10 @@ HttpResponse StatusPage::answer(std::string_view path, MessageText text) {
     if (path == "/status") return {200, "application/json", status_json(*report, process_) + "\n"};
     if (path == "/metrics") return {200, prometheus_content_type, metrics_text(*report, process_)};
     if (path == "/picture") return {200, "application/json", picture_with(text, picture(*report)) + "\n"};
-    const auto state = state_of(report->node);
-    const auto why = refuses_because(report->node.readiness);
-    if (path == "/readyz" && why) return plain_answer(503, std::format("{}: {}", state, *why));
-    if (path == "/readyz" || path == "/healthz") return plain_answer(200, state);
+    const auto status = status_of(*report, process_);
+    if (path == "/readyz" && status.refuses_because)
+        return plain_answer(503, std::format("{}: {}", status.state, *status.refuses_because));
+    if (path == "/readyz" || path == "/healthz") return plain_answer(200, status.state);
     return plain_answer(404, "not found; the paths are /, /search, /status, /metrics, /healthz, /readyz and /picture");
 }
 

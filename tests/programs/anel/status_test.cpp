@@ -3,8 +3,9 @@
 
 #include "programs/anel/status/status_view.hpp"
 
+using namespace anel;
 using namespace anel::command;
-using nlohmann::json;
+using json = nlohmann::ordered_json;
 
 BOOST_AUTO_TEST_SUITE(status)
 

@@ -52,8 +52,7 @@ BOOST_AUTO_TEST_CASE(at_most_ten_addresses_are_logged_in_any_minute) {
 }
 
 BOOST_AUTO_TEST_CASE(an_early_port_probe_does_not_use_up_the_hint_for_its_address) {
-    for (const int minutes : {0, 9, 10, 11})
-        log.add_hint("192.0.2.7", "hint", Instant{std::chrono::minutes{minutes}});
+    for (const int minutes : {0, 9, 10, 11}) log.add_hint("192.0.2.7", "hint", Instant{std::chrono::minutes{minutes}});
     BOOST_TEST(log.take_lines().size() == 2U);
 }
 
