@@ -2,6 +2,7 @@
 
 #include <format>
 
+#include "common/base/try.hpp"
 #include "common/text/concat.hpp"
 #include "common/text/escape.hpp"
 #include "common/text/json/json_payload.hpp"
@@ -42,16 +43,19 @@ std::string message_key(Sequence sequence, std::uint64_t round_hash) {
 bool RowWriter::is_verbatim(const RoundText& round) const {
     if (format_ != RowFormat::json || has_keys_) return format_ == RowFormat::text;
     constexpr std::size_t head_bytes_max = 128;  // the lines of formats 1 to 7 have other fields there
-    return round.text.starts_with('{') && round.text.substr(0, head_bytes_max).find(R"(,"node":)") != round.text.npos;
+    return round.text.starts_with('{') && round.text.substr(0, head_bytes_max).contains(R"(,"node":)") &&
+           round.count_erased() == 0;
 }
 
-ReadResult<void> RowWriter::append(std::string& rows, const RoundText& round) {
+ReadResult<std::uint64_t> RowWriter::append(std::string& rows, const RoundText& round) {
     if (is_verbatim(round)) {
         rows.append(round.text);
-        return {};
+        return round.count;
     }
+    std::uint64_t count = 0;
     // A payload that cannot be decoded ends the loop with an error.
-    return for_each_message(round, [&](const ParsedMessage& message) { (void)append(rows, round, message); });
+    ANEL_TRY(for_each_message(round, [&](const ParsedMessage& one) { count += append(rows, round, one) ? 1 : 0; }));
+    return count;
 }
 
 bool RowWriter::append(std::string& rows, const RoundText& round, const ParsedMessage& message) {

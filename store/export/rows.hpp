@@ -40,9 +40,9 @@ public:
     [[nodiscard]] bool is_verbatim(const RoundText& round) const;
     /// Returns false and appends nothing if the payload cannot be decoded.
     [[nodiscard]] bool append(std::string& rows, const RoundText& round, const ParsedMessage& message);
-    /// Appends all messages of the round.
+    /// Appends the messages of the round, and returns their number. Only `text` includes erased ones.
     /// Fails with `damaged` if the round has to be parsed and is corrupt.
-    ReadResult<void> append(std::string& rows, const RoundText& round);
+    ReadResult<std::uint64_t> append(std::string& rows, const RoundText& round);
 
 private:
     void append_json(std::string& rows, const RoundText& round, const ParsedMessage& message, std::string_view payload);

@@ -1,10 +1,12 @@
 // The output formats of `anel read` and `anel export`, and the parsing of their time arguments.
 #include "store/export/rows.hpp"
 
+#include <algorithm>
 #include <boost/test/unit_test.hpp>
 
 #include "common/text/utc_time.hpp"
 #include "ring/core/output_format.hpp"
+#include "store/read/erased_text.hpp"
 
 using namespace anel;
 using namespace std::string_literals;
@@ -52,6 +54,22 @@ BOOST_AUTO_TEST_CASE(csv_rows_quote_all_text_and_have_a_base64_column) {
                "9,2,2026-12-26T12:00:00.000250Z,1,,/w==\n");
     BOOST_TEST(rows_of({"x"}, OutputFormat::jsonl, RowFormat::csv) ==
                "7,2,2026-12-26T12:00:00.000250Z,1,\"tea\",,3,9,\"x\",\n");
+}
+
+BOOST_AUTO_TEST_CASE(an_erased_message_has_no_row_wherever_it_is_in_its_round) {
+    const auto whole = rows_of({"a", "b", "c"}, OutputFormat::jsonl, RowFormat::text);
+    for (const auto format :
+         {RowFormat::raw, RowFormat::printable, RowFormat::json, RowFormat::parsed_json, RowFormat::csv}) {
+        for (const auto sequence : {7U, 8U, 9U}) {
+            auto text = whole;
+            SequenceSet erased;
+            erased.add({sequence});
+            BOOST_REQUIRE(erase_lines(text, erased) == erased);
+            std::string rows;
+            BOOST_TEST(RowWriter{format}.append(rows, {{2}, noon, 0, {7}, 3, text}).value() == 2U);
+            BOOST_TEST(std::ranges::count(rows, '\n') == 2, rows);
+        }
+    }
 }
 
 BOOST_AUTO_TEST_CASE(the_error_for_an_unparsable_round_names_the_affected_sequences) {

@@ -10,7 +10,7 @@ import urllib.parse
 import urllib.request
 
 from tests.support.process import SEED, TIMEOUT, main, output_bytes, wait_until
-from tests.support.reading import FORMATS, ReadingTest, SingleNodeRing, blocked_open, change, json_rows
+from tests.support.reading import FORMATS, ReadingTest, SingleNodeRing, blocked_open, change, json_rows, numbered
 
 ELSEWHERE = {"X-Forwarded-For": "192.0.2.1"}
 
@@ -140,6 +140,15 @@ class Results(ReadingTest):
                            ("since=2&until=1", "ends before it starts"), ("text=" + "x" * 4097, "the limit is 4096"), ("sender=a", "requires jsonl")):
             status, _, body = ring.get("/search/results?" + query, headers=with_token(ring))
             self.assertEqual((status, why in body, body.count("\n")), (400, True, 1), body)
+
+    def test_results_and_thus_downloads_skip_erased_messages(self):
+        ring = self.enterContext(SingleNodeRing("jsonl", http=True))
+        for _ in range(2):
+            ring.write(numbered(1, 3))
+        self.run_ok("erase", ring.data, "--sequence", "1,5", "--reason", "a message", "--yes")
+        for query in {}, {"text": "e"}, {"exclude": "nothing"}:
+            self.assertEqual(lines_of(steps(ring, **query)), self.run_ok("read", ring.data, "--json"))
+            self.assertEqual(sorted(sequences_of(steps(ring, **query))), [2, 3, 4, 6, 7])
 
     def test_stuck_searches_block_neither_other_visitors_nor_health_checks_nor_the_feed(self):
         ring = self.enterContext(SingleNodeRing("jsonl", http=True))
