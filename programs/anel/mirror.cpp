@@ -54,9 +54,10 @@ Command mirror_command() {
     command.footer =
         "Runs until stopped, and is safe to kill. TARGET gets exact, uncompressed copies of the output files, under\n"
         "the same names; files that retention deletes are deleted there too. A mirror holds only text, so it is not\n"
-        "a backup. Text in TARGET from another ledger is moved to TARGET/earlier.N.\n"
-        "Exit codes: 0 the mirror was up to date when stopped, 1 the mirror was still behind, 2 usage error or\n"
-        "unusable TARGET.\n\n"
+        "a backup. Text in TARGET from another ledger is moved to TARGET/earlier.N. Messages are checked against\n"
+        "their checksums, so the copy of a damaged file ends before the damage until you repair the file.\n"
+        "Exit codes: 0 the mirror was up to date when stopped, 1 the mirror was still behind or a file is damaged,\n"
+        "2 usage error or unusable TARGET.\n\n"
         "Example:\n"
         "  anel mirror /var/lib/anel /mnt/share/anel";
     return command;

@@ -11,6 +11,7 @@
 #include "common/files/io/state_lock.hpp"
 #include "common/files/users/privilege.hpp"
 #include "common/text/lines.hpp"
+#include "ring/ledger/snapshot.hpp"
 #include "store/read/erased_list.hpp"
 #include "store/read/erased_text.hpp"
 
@@ -18,13 +19,99 @@ namespace anel {
 namespace {
 
 constexpr TextFormat state_format{"mirror", 1};
-constexpr std::uint64_t chunk_bytes = 1024 * 1024;
-constexpr std::uint64_t update_bytes_max = 64 * chunk_bytes;
+/// Small enough to stay in the processor's cache while it is read, checked and written.
+constexpr std::uint64_t chunk_bytes = 256 * 1024;
+constexpr std::uint64_t update_bytes_max = 64 * 1024 * 1024;
 /// Save the state after about this many bytes, to limit how much must be compared again after a restart.
-constexpr std::uint64_t unsaved_bytes_max = 4 * chunk_bytes;
+constexpr std::uint64_t unsaved_bytes_max = 4 * 1024 * 1024;
 
 std::unexpected<Error> refuse_target(const std::filesystem::path& target, std::string_view why) {
     return failure(ErrorCode::bad_configuration, std::format("{}: {}", target.string(), why));
+}
+
+/// Reads the output as the ledger says that it must be. The files themselves can differ: another program's text may
+/// still stand in the place of a durable round or of padding, and an erasure may not have rewritten them yet.
+class CheckedText {
+public:
+    CheckedText(FolderReader& reader, const SequenceSet& erased) : reader_{reader}, erased_{erased} {}
+
+    /// Returns the start of a range within one file, or nothing if that is damaged. Valid until the next call.
+    Result<std::string_view> read(const ByteRange& range) {
+        const std::uint64_t bytes = range.end - range.begin;
+        const auto rounds = ANEL_TRY(reader_.rounds_at(range.begin, std::min(bytes, chunk_bytes)));
+        if (rounds.offset > range.begin)
+            return read_gap({range.begin, std::min({range.end, rounds.offset, range.begin + chunk_bytes})});
+        auto text = rounds.text;
+        if (text.empty()) return text;
+        if (const auto erased = erased_.first_from(rounds.sequences.first);
+            erased && *erased <= rounds.sequences.last) {
+            erase_lines(buffer_ = text, erased_);
+            text = buffer_;
+        }
+        return text.substr(range.begin - rounds.offset, bytes);
+    }
+
+private:
+    /// Between rounds, there is padding, or text that the ledger adopted when it was created. Anything else belongs to
+    /// a round whose index entry is damaged.
+    Result<std::string_view> read_gap(const ByteRange& range) {
+        if (!gaps_) gaps_ = ANEL_TRY(list_gaps());
+        const auto gap = gaps_->upper_bound(range.begin);
+        if (gap == gaps_->end() || gap->second > range.begin) return std::string_view{};
+        const std::uint64_t end = std::min(range.end, gap->first);
+        buffer_.assign(end - range.begin, ' ');
+        if (range.begin < reader_.identity().adopted_bytes) {
+            const auto adopted = with_erasures(reader_.output().text(), erased_);
+            buffer_.resize(ANEL_TRY(adopted(std::as_writable_bytes(std::span{buffer_}), range.begin)));
+        } else if (end == gap->first) {
+            buffer_.back() = '\n';
+        }
+        return buffer_;
+    }
+
+    /// Maps the end of each gap to its beginning.
+    using Gaps = std::map<std::uint64_t, std::uint64_t>;
+
+    Result<Gaps> list_gaps() const {
+        auto ledger = ANEL_TRY(open_to_read(reader_.folders().path));
+        const auto snapshot = ANEL_TRY(LedgerSnapshot::take(std::move(ledger)));
+        Gaps gaps;
+        if (!snapshot.has_checkpoint()) gaps.emplace(reader_.identity().adopted_bytes, 0);
+        for (const auto& gap : snapshot.mark().gaps) gaps.emplace(gap.bytes.end, gap.bytes.begin);
+        std::uint64_t bytes = 0;
+        const auto add = [&](std::string_view piece, std::uint64_t offset, const OutputFile&) -> Result<void> {
+            bytes += piece.size();
+            const std::uint64_t end = offset + piece.size();
+            if (piece.ends_with('\n')) gaps.emplace(end, end - std::exchange(bytes, 0));
+            return {};
+        };
+        ANEL_TRY(snapshot.walk_journal({.padding = add}));
+        return gaps;
+    }
+
+    FolderReader& reader_;
+    const SequenceSet& erased_;
+    std::optional<Gaps> gaps_;  ///< listed on demand, because most logs have none
+    std::string buffer_;
+};
+
+/// Returns whether the copy has this text at this offset.
+Result<bool> has_text_at(const File& copy, std::string_view text, std::uint64_t offset) {
+    Bytes there(text.size());
+    there.resize(ANEL_TRY(copy.read(there, offset)));
+    return as_text(there) == text;
+}
+
+/// Erases the listed messages in a range of whole lines, without a source to copy them from.
+Result<void> erase_in_place(const File& copy, const ByteRange& range, const SequenceSet& listed) {
+    std::string lines;
+    return for_each_chunk(copy.reader(), range, [&](BytesView chunk, std::uint64_t at) -> Result<void> {
+        lines += as_text(chunk);
+        if (!erase_lines(lines, listed).empty())
+            ANEL_TRY(copy.write({as_bytes(lines)}, at + chunk.size() - lines.size(), "mirror.write"));
+        lines.erase(0, lines.rfind('\n') + 1);
+        return {};
+    });
 }
 
 }  // namespace
@@ -105,10 +192,12 @@ ReadResult<bool> Mirror::update() {
     ANEL_TRY(remove_before(oldest));
     ANEL_TRY(follow_erasures());
     budget_ = update_bytes_max;
+    damage_.clear();
     const auto copied = ANEL_TRY(copy_files(*text_end));
     if (copied == Copied::differs && ANEL_TRY(read_erased(reader_.folders())) != erased_) return false;
     if (copied == Copied::differs) ANEL_TRY(set_aside("differs from the ledger's output"));
     else if (state_->bytes >= saved_bytes_ + unsaved_bytes_max) ANEL_TRY(save());
+    if (copied == Copied::all && !damage_.empty()) return read_failure(ReadFault::damaged, damage_);
     return copied == Copied::all;
 }
 
@@ -121,7 +210,8 @@ ReadResult<bool> Mirror::has_same_history() {
 
 Result<void> Mirror::set_aside(std::string_view why) {
     state_.reset();
-    oldest_ = complete_ = 0;
+    oldest_ = queued_ = 0;
+    unfinished_.clear();
     erased_ = {};
     erased_version_ = {};
     // Clear the saved state before moving any files. Otherwise, if we crashed midway, the next run would treat the
@@ -153,20 +243,27 @@ Result<void> Mirror::follow_erasures() {
     const auto changed_ns = reader_.folders().anel.times_of(erased_list_name).value_or(FileTimes{}).changed_ns;
     if (std::pair{version.inode, changed_ns} == erased_version_) return {};
     auto listed = ANEL_TRY(read_erased(reader_.folders()));
-    // The folder's own file may not have been rewritten yet.
-    const auto read = with_erasures(reader_.output().text(), listed);
+    CheckedText source{reader_, listed};
     for (const auto& text : ANEL_TRY(locate_listed(reader_, listed.without(erased_)))) {
         auto copy = ANEL_TRY(target_.open_file(rotated_name(text.file.number), O_RDWR | O_NOFOLLOW));
         if (!copy.valid() && text.file.number == state_->file)
             copy = ANEL_TRY(target_.open_file(output_name, O_RDWR | O_NOFOLLOW));
         if (!copy.valid()) continue;
-        Bytes right;
-        const auto patch = [&](BytesView there, std::uint64_t at) -> Result<void> {
-            right.resize(there.size());
-            right.resize(ANEL_TRY(read(right, text.file.base + at)));
-            return as_text(right) == as_text(there) ? Result<void>{} : copy.write({right}, at, "mirror.write");
-        };
-        for (const auto& range : text.ranges) ANEL_TRY(for_each_chunk(copy.reader(), range, patch));
+        const std::uint64_t base = text.file.base;
+        const std::uint64_t size = ANEL_TRY(copy.status()).bytes;
+        for (const auto& range : text.ranges) {
+            const std::uint64_t end = std::min(range.end, size);
+            for (std::uint64_t at = range.begin; at < end;) {
+                const auto right = ANEL_TRY(source.read({base + at, base + end}));
+                if (right.empty()) {
+                    ANEL_TRY(erase_in_place(copy, {at, end}, listed));
+                    break;
+                }
+                if (!ANEL_TRY(has_text_at(copy, right, at)))
+                    ANEL_TRY(copy.write({as_bytes(right)}, at, "mirror.write"));
+                at += right.size();
+            }
+        }
         ANEL_TRY(copy.sync());
     }
     erased_ = std::move(listed);
@@ -174,20 +271,28 @@ Result<void> Mirror::follow_erasures() {
     return {};
 }
 
-Result<Mirror::Copied> Mirror::copy_files(std::uint64_t end) {
-    // Recheck the rotated files that were already copied, in case one was deleted while the mirror was stopped.
-    for (complete_ = std::max(complete_, oldest_ - 1); complete_ + 1 < state_->file; ++complete_) {
-        std::uint64_t right = UINT64_MAX;
-        const auto copied = ANEL_TRY(copy_file(complete_ + 1, rotated_name(complete_ + 1), end, right));
-        if (copied != Copied::all) return copied;
+Result<Mirror::Copied> Mirror::finish_rotated(std::uint64_t end) {
+    // Recheck the files that were already copied, in case one was deleted while the mirror was stopped.
+    for (queued_ = std::max(queued_, oldest_ - 1); queued_ + 1 < state_->file;) unfinished_[++queued_] = UINT64_MAX;
+    unfinished_.erase(unfinished_.begin(), unfinished_.lower_bound(oldest_));
+    for (auto file = unfinished_.begin(); file != unfinished_.end();) {
+        const auto copied = ANEL_TRY(copy_file(file->first, rotated_name(file->first), end, file->second));
+        if (copied == Copied::some || copied == Copied::differs) return copied;
+        file = copied == Copied::all ? unfinished_.erase(file) : std::next(file);
     }
+    return Copied::all;
+}
+
+Result<Mirror::Copied> Mirror::copy_files(std::uint64_t end) {
+    if (const auto copied = ANEL_TRY(finish_rotated(end)); copied != Copied::all) return copied;
     while (true) {
         const bool is_rotated = reader_.output().end_of(state_->file) <= end;
         // Skip the copy if the rotated file already exists in the target. This happens if the previous run was killed
         // between renaming output.txt and saving its state.
         if (!is_rotated || !ANEL_TRY(target_.has(rotated_name(state_->file)))) {
             const auto copied = ANEL_TRY(copy_file(state_->file, output_name, end, state_->bytes));
-            if (copied != Copied::all || !is_rotated) return copied;
+            if (copied == Copied::some || copied == Copied::differs) return copied;
+            if (!is_rotated) return Copied::all;
             ANEL_TRY(rotate());
         }
         // Save the new file number of output.txt. It cannot be derived from the rotated files, which may be deleted at
@@ -214,34 +319,27 @@ Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string
     const std::uint64_t size = ANEL_TRY(copy.status()).bytes;
     if (size > wanted) return Copied::differs;
     if (size < std::min(right, wanted)) {
-        right = 0;                               // the file was modified, so verify it from the start
-        if (name == output_name) complete_ = 0;  // other files may have been modified too
+        right = 0;                             // the file was modified, so verify it from the start
+        if (name == output_name) queued_ = 0;  // other files may have been modified too
     }
-    Bytes text;
-    Bytes there;
-    const auto read = std::min(right, size) < wanted ? with_erasures(output.text(), erased_) : ReadAt{};
-    for (right = std::min(right, size); right < wanted; right += text.size()) {
+    CheckedText source{reader_, erased_};
+    for (right = std::min(right, size); right < wanted;) {
         if (budget_ == 0) return Copied::some;
-        text.resize(std::min({chunk_bytes, budget_, (right < size ? size : wanted) - right}));
-        text.resize(ANEL_TRY(read(text, file.base + right)));
-        // A round can become durable in the journal just before its text reaches the output file, so retry later.
-        if (text.empty() && output.end_of(number) > end) return Copied::some;
+        const auto text = ANEL_TRY(source.read({file.base + right, file.base + (right < size ? size : wanted)}));
         if (text.empty()) break;
-        budget_ -= text.size();
-        if (right >= size) {
-            ANEL_TRY(copy.write({text}, right, "mirror.write"));
-            continue;
-        }
-        there.resize(text.size());
-        there.resize(ANEL_TRY(copy.read(there, right)));
-        if (there != text) return Copied::differs;
+        budget_ -= std::min<std::uint64_t>(budget_, text.size());
+        if (right >= size) ANEL_TRY(copy.write({as_bytes(text)}, right, "mirror.write"));
+        else if (!ANEL_TRY(has_text_at(copy, text, right))) return Copied::differs;
+        right += text.size();
     }
-    if (right < wanted && !ANEL_TRY(output.is_removed(file))) {
-        warn_(std::format(
-            "{} is truncated or damaged in the data folder, so its copy has only {} of {} bytes: run anel verify",
-            output.name_of(file), right, wanted));
+    if (right == wanted || ANEL_TRY(output.is_removed(file))) return Copied::all;
+    // A race with a checkpoint or with retention can look like damage, until the next refresh.
+    if (unreadable_.insert(file.base + right).second) return Copied::some;
+    if (damage_.empty()) {
+        damage_ = std::format("{} cannot be copied from byte {} on, because it or its index is damaged{}",
+                              output.name_of(file), right, repair_hint);
     }
-    return Copied::all;
+    return Copied::damaged;
 }
 
 Result<void> Mirror::rotate() {

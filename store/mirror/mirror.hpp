@@ -3,6 +3,7 @@
 
 #include <filesystem>
 #include <functional>
+#include <map>
 #include <set>
 
 #include "store/read/folder_reader.hpp"
@@ -12,6 +13,9 @@ namespace anel {
 
 /// The mirror contains the durable text of the output files, uncompressed and under the same names. Mirrored text is
 /// overwritten only to erase a message. If it does not match the ledger, the files are moved to a new subfolder.
+///
+/// A round is copied only if it matches its checksum. The copy of a damaged file ends before the damage, until the file
+/// is repaired.
 ///
 /// The process can be killed at any time. Only one process can use a target at a time.
 class Mirror {
@@ -26,7 +30,7 @@ public:
 
     /// Copies up to 64 MiB of new text, and returns whether the mirror is up to date. Safe to retry after an error.
     /// Fails like FolderReader::read(), with `no_ledger` until a node has recovered the output, or with `unreadable` if
-    /// the target cannot be written.
+    /// the target cannot be written. It fails with `damaged` only after it has copied everything else.
     ReadResult<bool> update();
     /// Fails with `bad_configuration` if the target was deleted or has become a data folder. This error is permanent.
     /// Also fails with `io_failed`.
@@ -43,6 +47,7 @@ private:
         all,
         some,     ///< the rest has to wait for the next update
         differs,  ///< the mirrored file differs or is too long
+        damaged,  ///< the rest of the source cannot be copied; see `damage_`
     };
 
     Mirror(const std::filesystem::path& folder, std::filesystem::path target, Folder locked, Warn warn);
@@ -54,7 +59,10 @@ private:
     Result<void> set_aside(std::string_view why);
     /// Erases what the data folder has listed as erased since the last call.
     Result<void> follow_erasures();
+    /// Checks and completes the rotated files that the target should already have. Never returns `damaged`.
     /// @param end  the end offset of the durable output
+    Result<Copied> finish_rotated(std::uint64_t end);
+    /// Never returns `damaged`.
     Result<Copied> copy_files(std::uint64_t end);
     /// Compares the mirrored file `name` with output file `number`, and appends any missing text.
     /// @param right  how many bytes are already known to match; updated as text is compared or copied
@@ -72,10 +80,14 @@ private:
     SequenceSet erased_;
     std::pair<std::uint64_t, std::int64_t> erased_version_;  ///< the inode and change time of that list
     std::uint64_t saved_bytes_ = 0;
-    std::uint64_t oldest_ = 0;      ///< the mirror contains no files before this one
-    std::uint64_t complete_ = 0;    ///< files up to this one have been verified as complete since startup
-    std::uint64_t budget_ = 0;      ///< bytes that this update may still copy
-    std::set<std::uint64_t> gaps_;  ///< the missing files of which we have warned
+    std::uint64_t oldest_ = 0;  ///< the mirror contains no files before this one
+    std::uint64_t queued_ = 0;  ///< rotated files up to this one have been added to `unfinished_` since startup
+    /// The rotated files that are not known to be complete, each with the number of bytes that are known to match.
+    std::map<std::uint64_t, std::uint64_t> unfinished_;
+    std::set<std::uint64_t> unreadable_;  ///< the output offsets at which a copy has stopped
+    std::string damage_;                  ///< describes the first damage that this update has met
+    std::uint64_t budget_ = 0;            ///< bytes that this update may still copy
+    std::set<std::uint64_t> gaps_;        ///< the missing files of which we have warned
 };
 
 }  // namespace anel

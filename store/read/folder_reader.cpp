@@ -148,6 +148,26 @@ Result<std::optional<IndexEntry>> FolderReader::round_of(Sequence sequence) {
     return has_sequence(entry) ? entry : std::nullopt;
 }
 
+Result<CheckedRounds> FolderReader::rounds_at(std::uint64_t offset, std::size_t bytes) {
+    const auto& file = manifest().with_offset(offset);
+    const Round last = rounds_->last_round_of(file);
+    const auto ends_after = [&](const IndexEntry& entry) { return entry.output_end() > offset; };
+    const Round from = (latest_ && latest_->output_end() == offset ? latest_->round : Round{file.base_round}).next();
+    auto entry = ANEL_TRY(rounds_->first_intact(from, last));
+    if (entry && !ends_after(*entry)) {
+        const Round round = ANEL_TRY(first_round_that(*rounds_, from, last, ends_after));
+        entry = ANEL_TRY(rounds_->first_intact(round, last));
+    }
+    if (!entry) return CheckedRounds{};
+    if (entry->output_offset > offset) return CheckedRounds{.offset = entry->output_offset};
+    ANEL_TRY(load(*entry, bytes));
+    if (loaded_.empty()) return CheckedRounds{.offset = entry->output_offset};
+    const auto& first = loaded_.front();
+    return CheckedRounds{.offset = entry->output_offset,
+                         .text = {first.text.begin(), loaded_.back().text.end()},
+                         .sequences = {first.first, loaded_.back().last()}};
+}
+
 Result<Sequence> FolderReader::end_of_chunk(Sequence first, std::uint64_t bytes) {
     const auto entry = ANEL_TRY(round_of(first));
     if (!entry) return first;

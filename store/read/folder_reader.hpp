@@ -28,6 +28,13 @@ struct NameUser {
     [[nodiscard]] bool may_use_readers_of(const std::string& creator) const;
 };
 
+/// Consecutive rounds of one output file that match their checksums.
+struct CheckedRounds {
+    std::uint64_t offset = UINT64_MAX;  ///< where the first round begins in the output, if there is one
+    std::string_view text{};            ///< empty if that round is damaged; valid until the next read
+    SequenceRange sequences{};
+};
+
 /// Opens the folder on first use, and reopens it if a restore or `anel repair --adopt` replaces the ledger. Not
 /// thread-safe.
 class FolderReader {
@@ -80,6 +87,10 @@ public:
     [[nodiscard]] const Folders& folders() const { return rounds_->ledger().folders; }
     /// Provides raw access to the output, without checksum verification.
     [[nodiscard]] const OutputReader& output() const { return rounds_->output(); }
+    /// Returns about `bytes` bytes of rounds, starting with the round that has the byte at this output offset. If no
+    /// round has it, returns only the offset of the file's next round.
+    /// Fails with `io_failed`, or like DurableRounds::unwritten_text().
+    Result<CheckedRounds> rounds_at(std::uint64_t offset, std::size_t bytes);
     /// Returns the entry for the round that contains this durable message, or nullopt if it is missing from the index.
     /// Fails with `io_failed`.
     Result<std::optional<IndexEntry>> round_of(Sequence sequence);

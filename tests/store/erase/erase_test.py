@@ -62,9 +62,12 @@ class Erasing(WithSecrets):
         self.assertEqual([row["sequence"] for row in json_rows(self.run_ok("read", self.data)) if "erased" in row], [3, 6, 9, 12])
         with anel.Reader(self.ring.feed(0), follow=False) as reader:
             self.assertEqual([message.payload for message in reader], left)
-        for _ in range(2):
-            self.run_ok("export", self.data, self.ring.rows, "--format", "csv")
-        self.assertEqual(list(map(payload_of, exported(self.ring.rows, "csv"))), left)
+        for options, expected in ([], left), (["-n", 3], left[-3:]), (["--count", 3], left[:3]), (["--exclude", "hunter"], left):
+            self.assertEqual(list(map(payload_of, json_rows(self.run_on_sources(self.ring, "--json", *options)[1]))), expected)
+        for suffix in "csv", "jsonl":
+            printed = b"".join(self.run_ok("export", self.data, self.ring.rows, "--format", suffix) for _ in range(2))
+            self.assertEqual(sum(map(int, re.findall(rb": (\d+) row", printed))), len(left))
+            self.assertEqual(list(map(payload_of, exported(self.ring.rows, suffix))), left)
         self.run_ok("verify", self.data)
         self.assertIn("nothing to erase", self.erase_ok())
 
@@ -118,6 +121,20 @@ class Erasing(WithSecrets):
             wait_until(lambda target=target: b"".join(path.read_bytes() for path in sorted(target.glob("output.0*"))) == expected,
                        "it follows")
             self.assertEqual(files_with(SECRET, target), [])
+
+    def test_a_mirror_erases_its_copy_of_a_round_that_it_cannot_check(self):
+        target = self.workdir / "mirror"
+        mirror = self.start("mirror", self.data, target)
+        wait_until(lambda: len(files_with(SECRET, target)) == 3, "the mirror has the text")
+        mirror.terminate()
+        mirror.wait()
+        self.erase_ok()
+        expected = self.run_ok("read", self.data, "--sequence", "1..4")
+        self.ring.stop()
+        (self.data / "output.000001.txt.zst").write_bytes(b"")
+        self.start("mirror", self.data, target)
+        wait_until(lambda: not files_with(SECRET, target), "the text is gone")
+        self.assertEqual((target / "output.000001.txt").read_bytes(), expected)
 
     def test_healing_from_an_older_backup_does_not_bring_it_back(self):
         self.run_ok("backup", self.data, self.backup)

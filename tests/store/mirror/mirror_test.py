@@ -45,6 +45,12 @@ class Mirror(ReadingTest):
         wait_until(lambda: catches_sigterm(mirror), "it has started")  # the copy may have been right before
         return self.stop(mirror)
 
+    def assert_copies(self, ring, expected):
+        mirror = self.mirror(ring)
+        wait_until(lambda: catches_sigterm(mirror), "it has started")
+        self.assertEqual(self.stop(mirror), "")  # it makes a last update
+        self.assertEqual(texts(ring.rows), expected)
+
     def test_the_mirror_follows_appends_rotations_and_retention(self):
         ring = self.filled(2)
         mirror = self.mirror(ring)
@@ -169,6 +175,65 @@ class Mirror(ReadingTest):
                            f"{ring.data}/.anel/manifest.2 {ring.data}/output.txt && mv {ring.file(1)} {ring.data}/output.txt && "
                            f"cp -rT {snapshot} {ring.data}", shell=True, check=True)
         self.assertIn(b"lost", texts(ring.rows / "earlier.1")["output.000001.txt"])
+
+    def test_the_mirror_takes_a_round_from_the_journal_while_foreign_text_is_in_its_place(self):
+        ring = self.filled(0)
+        ring.write([b"acked"])
+        ring.nodes[0].kill()
+        expected = texts(ring.data)
+        change(pathlib.Path(ring.data, "output.txt"), b"acked", b"stray")
+        self.assert_copies(ring, expected)
+
+    def test_the_mirror_has_blanks_where_foreign_text_is_yet_to_be_overwritten(self):
+        for rotates in False, True:
+            ring = self.filled(0)
+            output = pathlib.Path(ring.data, "output.txt")
+            for note in b"a note\n", b"a long note\n" * 30_000:
+                with output.open("ab") as file:
+                    file.write(note)
+                wait_until(lambda output=output: b"note" not in output.read_bytes(), "the note is blanked")
+            ring.write([b"after"])
+            if rotates:
+                ring.rotate()
+            ring.nodes[0].kill()
+            expected = texts(ring.data)
+            change(ring.file(1) if rotates else output, b"      \n   ", b"a\nnote too")
+            self.assert_copies(ring, expected)
+
+    def test_the_mirror_copies_text_that_predates_the_ledger(self):
+        ring = self.filled(1)
+        ring.stop()
+        with open(pathlib.Path(ring.data, "output.txt"), "ab") as file:
+            file.write(b"a note without a line feed")
+        self.run_ok("repair", ring.data, "--adopt")
+        ring.start()
+        ring.write([b"after"])
+        self.assertEqual(self.copy_once(ring), "")
+        self.assertIn(b"a note", b"".join(texts(ring.rows).values()))
+
+    def test_the_copy_of_a_damaged_file_ends_before_the_damage_until_it_is_repaired(self):
+        ring = self.filled(2)
+        backup = ring.rows.with_name("backup")
+        self.run_ok("backup", ring.data, backup)
+        whole = texts(ring.data)
+        change(ring.file(1), b"message 4", b"massage 4")
+        for is_repaired in False, True:
+            mirror = self.mirror(ring).may_exit(1)
+            self.assertRegex(mirror.stderr.readline(), rb"output.000001.txt cannot be copied from byte \d+ on.*anel verify")
+            self.assertEqual(texts(ring.rows), whole | {ring.file(1).name: self.run_ok("read", ring.data, "--sequence", "1..2")})
+            if is_repaired:
+                self.run_ok("repair", ring.data, "--from", backup)
+                self.wait_for_copy(ring)
+            mirror.terminate()
+            self.assertEqual(mirror.wait(TIMEOUT), 0 if is_repaired else 1)
+
+    def test_the_mirror_copies_nothing_that_it_has_no_checksum_for(self):
+        ring = self.filled(2)
+        ring.stop()
+        ring.index(1).write_bytes(b"")
+        mirror = self.mirror(ring).may_exit(1)
+        self.assertIn(b"output.000001.txt cannot be copied from byte 0 on", mirror.stderr.readline())
+        self.assertEqual(texts(ring.rows), texts(ring.data) | {ring.file(1).name: b""})
 
     def test_a_mirror_and_a_data_folder_are_not_mistaken_for_each_other(self):
         ring, other = self.filled(0), self.filled(0)
