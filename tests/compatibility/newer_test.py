@@ -97,6 +97,11 @@ class Newer(unittest.TestCase):
         self.workplace.append("mirrored/output.txt", "text")
         self.check_command("mirror data mirrored", "mirrored")
 
+    def test_a_newer_export_record_is_refused(self):
+        (self.path / "exported").mkdir()
+        self.workplace.append("exported/.anel-export", "anel export 99", "more")
+        self.check_command("export data exported", "exported")
+
     def test_a_newer_key_list_is_refused(self):
         self.workplace.append("data/.anel/replica")
         self.workplace.append("data/.anel/keys", "anel keys 99", "more", "end")

@@ -20,6 +20,7 @@
 #include "common/reading/named_reader.hpp"
 #include "common/text/plural.hpp"
 #include "programs/anel/commands.hpp"
+#include "programs/anel/export/audit_target.hpp"
 #include "programs/anel/export/options.hpp"
 #include "programs/anel/support/moved_folder.hpp"
 #include "programs/anel/support/progress_line.hpp"
@@ -31,6 +32,7 @@
 #include "store/read/folder_reader.hpp"
 #include "store/retention/change_gate.hpp"
 #include "store/search/node_search.hpp"
+#include "store/search/search_text.hpp"
 
 namespace anel::command {
 namespace {
@@ -38,9 +40,29 @@ namespace {
 /// Some file systems do not report changes, so the folder is checked again after this time.
 constexpr std::chrono::milliseconds check_interval{2000};
 
+/// Spells a filter as options. Their order, repetitions and a case that -i ignores make no difference.
+FilterWords words_of(const FilterOptions& filter) {
+    FilterWords words;
+    const auto add = [&](std::string_view option, const std::string& value) {
+        words.insert(std::format("{}{}{}", option, value.starts_with('-') ? '=' : ' ', shell_word(value)));
+    };
+    const auto folded = [&](const std::string& text) { return filter.ignores_case ? fold_case(text) : text; };
+    for (const auto& [field, values] : filter.conditions) {
+        for (const auto& value : values) add("--where", std::format("{}={}", field, value));
+    }
+    for (const auto& client : filter.clients) add("--client", client);
+    for (const auto& client : filter.excluded_clients) add("--exclude-client", client);
+    for (const auto& text : filter.texts) add("--grep", folded(text));
+    for (const auto& text : filter.excluded_texts) add("--exclude", folded(text));
+    if (filter.ignores_case) words.insert("-i");
+    // The locale decides where a word ends, and that of a cron job often differs from that of a terminal.
+    if (filter.whole_words) words.insert(filter.unicode_words ? "-w (with LC_ALL=C.UTF-8)" : "-w (with LC_ALL=C)");
+    return words;
+}
+
 class Exporter {
 public:
-    Exporter(const ExportFlags& flags, const FilterOptions& filter, const ExportFolder& target)
+    Exporter(const ExportFlags& flags, const FilterOptions& filter, ExportFolder& target)
         : flags_{flags}, target_{target}, reader_{flags.folder}, filter_{filter}, search_{flags.folder} {}
 
     /// Exports the rotated files that were not exported yet, in order. It stops at the first failure.
@@ -99,10 +121,12 @@ private:
         if (exported != checked_) ANEL_TRY(check_target(exported));
         checked_ = exported;
         is_new_target_ = exported == 0;
+        if (!is_new_target_) ANEL_TRY(record_options());
         ANEL_TRY(commit_cursor());
         for (std::uint64_t file = 1; file < manifest_.back().number && !(signalled() && flags_.follow); ++file) {
             if (target_.has(file)) continue;
             if (ANEL_TRY(may_skip(file))) continue;
+            ANEL_TRY(record_options());
             std::uint64_t rows = 0;
             const auto added = target_.add(file, rows_of(file, rows));
             progress_.clear();
@@ -115,6 +139,16 @@ private:
             if (flags_.json) print_json_line({{"file", name}, {"rows", rows}});
             else std::print("{}: {}\n", name, plural(rows, "row"));
             std::fflush(stdout);
+        }
+        return {};
+    }
+
+    Result<void> record_options() {
+        if (ANEL_TRY(target_.record_options()) && !filter_.passes_all()) {
+            print_error(
+                "anel export: {} had no record of its filter, and now has that of this run. Its existing files were "
+                "not changed, so export to a new folder if they were made with another filter\n",
+                printable(flags_.target));
         }
         return {};
     }
@@ -254,10 +288,7 @@ private:
             std::string rows;
             return read_matches(file, [&](std::span<const RoundText> parts) -> ReadResult<void> {
                 rows.clear();
-                for (const auto& part : parts) {
-                    ANEL_TRY(writer.append(rows, part));
-                    count += part.count - (writer.is_verbatim(part) ? 0 : part.count_erased());
-                }
+                for (const auto& part : parts) count += ANEL_TRY(writer.append(rows, part));
                 ANEL_TRY(take(rows));
                 return {};
             });
@@ -273,7 +304,7 @@ private:
     }
 
     const ExportFlags& flags_;
-    const ExportFolder& target_;
+    ExportFolder& target_;
     FolderReader reader_;
     MessageFilter filter_;
     FolderSearch search_;
@@ -301,7 +332,9 @@ int export_rows(const ExportFlags& flags) {
     FileWatch arrivals;
     watch_file(arrivals, flags.folder, IN_CREATE | IN_MOVED_TO);
     restrict_umask_to(flags.folder);
-    const auto target = ExportFolder::open(flags.target, flags.row_format());
+    if (is_audit_target(flags.target))
+        return fail("export", flags.target + " is an excerpt or a report; specify another folder", exit_usage);
+    auto target = ExportFolder::open(flags.target, flags.row_format(), words_of(*filter));
     if (!target) return fail("export", target.error());
     bool has_warned = false;
     for (Exporter exporter{flags, *filter, *target};; arrivals.wait(check_interval)) {
@@ -342,9 +375,7 @@ Command export_command() {
     auto& format = command.add("--format", &flags->format, "Export format");
     format.show_default = true;
     format.one_of = {"jsonl", "csv"};
-    command.add(
-        "--parse-json", &flags->parse_json,
-        "Embed JSON payloads as objects, like anel read --parse-json; use the same setting for every export to TARGET");
+    command.add("--parse-json", &flags->parse_json, "Embed JSON payloads as objects, like anel read --parse-json");
     command.add("--follow", &flags->follow, "Keep exporting files as they are rotated, until stopped");
     command.add("--reader", &flags->reader, "Register a named reader in FOLDER, so that retention waits for the export",
                 "NAME");
@@ -365,7 +396,7 @@ Command export_command() {
     command.footer =
         "Each rotated file (output.NNNNNN.txt, or its archive) becomes one file in TARGET, with the same rows as\n"
         "anel read --json. A file appears only once it is complete and durable. Existing files are never changed,\n"
-        "so use the same filter for every export to TARGET.\n"
+        "so TARGET records the filter and --parse-json, and refuses an export with others.\n"
         "With --heads, TARGET must be new or empty, and becomes an excerpt: whole files that anel verify, read and "
         "prove\n"
         "accept without the ledger. It contains no keys. This requires the jsonl format.\n"
@@ -375,7 +406,8 @@ Command export_command() {
         "Exit codes: 0 success, 1 messages were deleted or damaged, TARGET contains rows from a different\n"
         "history, the export was interrupted (without --follow), all messages are in an output.txt that never "
         "rotates,\n"
-        "part of the period is not rotated or signed yet, or a report would be empty, 2 usage error or no ledger.\n\n"
+        "part of the period is not rotated or signed yet, or a report would be empty, 2 usage error, no ledger,\n"
+        "or TARGET was exported with other options.\n\n"
         "Examples:\n"
         "  anel export shared_data /srv/rows --format csv --follow\n"
         "  anel export shared_data second-quarter --heads heads --since 2026-04-01 --until 2026-07-01\n"

@@ -22,8 +22,6 @@
 namespace anel::command {
 namespace {
 
-constexpr const char* excerpt_heads_folder = "heads";
-
 struct ExcerptRequest {
     std::filesystem::path folder;  ///< a data folder or a backup
     std::filesystem::path heads;

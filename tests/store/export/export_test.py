@@ -2,6 +2,8 @@
 
 import json
 import os
+import re
+import shlex
 
 from tests.support.process import TIMEOUT, main, wait_until
 from tests.support.reading import FORMATS, ReadingTest, SingleNodeRing, blocked_open, exported, json_rows, run
@@ -23,7 +25,7 @@ class Export(ReadingTest):
             self.assertEqual(rows, json_rows(self.run_ok("read", ring.data, "--json")))
             self.assertEqual([{key: str(value) for key, value in row.items()} for row in rows],
                              [{key: cell for key, cell in row.items() if cell} for row in exported(ring.rows, "csv")])
-            self.assertEqual(sorted(os.listdir(ring.rows)), ["output.000001.csv", "output.000001.jsonl"])
+            self.assertEqual(sorted(os.listdir(ring.rows)), [".anel-export", "output.000001.csv", "output.000001.jsonl"])
             (ring.rows / "output.000001.csv").unlink()
             self.assertEqual(json.loads(self.run_ok(*export, "--format", "csv", "--json")),
                              {"file": "output.000001.csv", "rows": 4}, "it comes again")
@@ -60,8 +62,9 @@ class Export(ReadingTest):
         ring.rotate()
         ring.rows.mkdir()
         for _ in range(5):
+            before = {*os.listdir(ring.rows), ".anel-export"}
             export = self.start("export", ring.data, ring.rows)
-            wait_until(lambda: os.listdir(ring.rows), "it is at work", step=0.001)
+            wait_until(lambda before=before: {*os.listdir(ring.rows)} - before, "it is at work", step=0.001)
             export.kill()
             export.wait()
             for path in ring.rows.glob("*.jsonl"):
@@ -69,7 +72,7 @@ class Export(ReadingTest):
                 path.unlink()
         self.run_ok("export", ring.data, ring.rows)
         self.assertEqual([row["sequence"] for row in exported(ring.rows)], list(range(1, count + 1)))
-        self.assertEqual(os.listdir(ring.rows), ["output.000001.jsonl"])
+        self.assertEqual(sorted(os.listdir(ring.rows)), [".anel-export", "output.000001.jsonl"])
 
     def test_export_fails_if_a_signal_stops_it_early(self):
         ring = self.filled(2)
@@ -89,9 +92,87 @@ class Export(ReadingTest):
         for other in rows.replace(b'"sequence":6', b'"sequence":7'), rows.replace(b'"time":"2', b'"time":"1'):
             path.write_bytes(other)
             self.assert_fails(run("export", ring.data, ring.rows), 1, "output.000001.jsonl has rows that")
-            self.assertEqual(os.listdir(ring.rows), [path.name])
+            self.assertEqual(sorted(os.listdir(ring.rows)), [".anel-export", path.name])
         path.write_bytes(rows)
         self.assertEqual(self.run_ok("export", ring.data, ring.rows), b"output.000002.jsonl: 2 rows\n")
+
+
+class RecordedOptions(ReadingTest):
+    def setUp(self):
+        self.ring = self.enterContext(SingleNodeRing("jsonl"))
+        self.record = self.ring.rows / ".anel-export"
+        self.add_file()
+
+    def add_file(self):
+        self.ring.write([b'{"customer":"ana"}', b'{"customer":"bob"}'])
+        self.ring.rotate()
+
+    def export(self, *options, target=None, locale="C.UTF-8"):
+        return run("export", self.ring.data, target or self.ring.rows, *options, env=os.environ | {"LC_ALL": locale})
+
+    def test_each_option_that_changes_rows_is_refused_and_the_hint_works(self):
+        for number, options in enumerate((["--where", "customer=bob"], ["--client", "w*"], ["--exclude-client", "x"], ["--parse-json"],
+                                          ["--grep", "it's a \\ "], ["--exclude=-x"], ["--grep", "a", "-i"])):
+            full, filtered = self.ring.rows.with_name(f"full{number}"), self.ring.rows.with_name(f"filtered{number}")
+            self.assertEqual((self.export(target=full)[0], self.export(*options, target=filtered)[0]), (0, 0), options)
+            self.assert_fails(self.export(*options, target=full), 2, "other options: to continue it, leave out --.*new folder")
+            refusal = self.export(target=filtered)
+            self.assert_fails(refusal, 2, "other options")
+            hinted = shlex.split(re.search("to continue it, add (.*); otherwise", refusal[2])[1])
+            self.assertEqual(self.export(*hinted, target=filtered), (0, b"", ""), hinted)
+
+    def test_a_refusal_changes_nothing_also_with_follow_or_another_format(self):
+        self.export()
+        self.add_file()
+        before = {path: path.read_bytes() for path in self.ring.rows.iterdir()}
+        for options in ["--follow"], ["--format", "csv"], ["--reader", "rows"]:
+            self.assert_fails(self.export("--where", "customer=bob", *options), 2, "leave out --where customer=bob")
+        self.assertEqual({path: path.read_bytes() for path in self.ring.rows.iterdir()}, before)
+        self.assertNotIn(b"rows", self.run_ok("reader", "list", self.ring.data))
+
+    def test_other_spellings_of_a_filter_continue(self):
+        self.export("--where", "customer=bob", "--where", "customer=x\ny", "--grep", "BOB", "--grep", "cust", "-i")
+        self.add_file()
+        self.assertEqual(self.export("-i", "--grep=cust", "--grep", "bob", "--where", "customer=x\ny", "--grep", "Bob",
+                                     "--where=customer=bob"), (0, b"output.000002.jsonl: 1 row\n", ""))
+
+    def test_whole_words_need_the_same_kind_of_locale(self):
+        self.export("--grep", "bob", "-w")
+        self.assert_fails(self.export("--grep", "bob", "-w", locale="C"), 2, r"use -w \(with LC_ALL=C.UTF-8\) instead")
+        self.assertEqual(self.export("--grep", "bob", "-w")[0], 0)
+
+    def test_parse_json_applies_only_to_the_json_files(self):
+        for options in ["--format", "csv"], ["--parse-json"], ["--format", "csv"], ["--parse-json"]:
+            self.assertEqual(self.export(*options)[0], 0, options)
+        self.assert_fails(self.export(), 2, "add --parse-json")
+
+    def test_a_folder_without_exported_files_takes_any_options(self):
+        self.export()
+        (self.ring.rows / "output.000001.jsonl").unlink()
+        self.assertEqual(self.export("--grep", "bob"), (0, b"output.000001.jsonl: 1 row\n", ""))
+        self.assert_fails(self.export(), 2, "add --grep bob")
+
+    def test_an_export_of_3_0_records_the_first_run_that_fits_its_rows(self):
+        self.export("--grep", "ana")
+        self.record.unlink()
+        self.assert_fails(self.export("--grep", "bob"), 1, "another filter")
+        self.assertFalse(self.record.exists())
+        self.assert_fails(self.export("--grep", "ana"), 0, "had no record of its filter")
+        self.assertEqual(self.export("--grep", "ana"), (0, b"", ""))
+        self.assert_fails(self.export(), 2, "add --grep ana")
+
+    def test_a_changed_record_is_refused_and_the_hint_works(self):
+        self.export("--grep", "bob")
+        text = self.record.read_bytes()
+        self.assertRegex(text, rb"\Aanel export 1\njson plain\nfilter --grep bob\ncrc \d+\n\Z")
+        self.record.write_bytes(text.replace(b"\n", b"\r\n"))
+        self.assertEqual(self.export("--grep", "bob"), (0, b"", ""))
+        for changed in b"", text[:-5], text.replace(b"bob", b"ana"), text.replace(b"filter --grep bob\n", b""), b"\xff\xfe\0":
+            self.record.write_bytes(changed)
+            self.assert_fails(self.export("--grep", "bob"), 2, ".anel-export is damaged.*delete that file")
+        self.record.unlink()
+        self.assertEqual(self.export("--grep", "bob")[0], 0)
+        self.assertEqual(self.record.read_bytes(), text)
 
 
 if __name__ == "__main__":

@@ -28,7 +28,7 @@ class Gaps(ReadingTest):
             self.assert_fails(run("export", ring.data, ring.rows), 1,
                               "sequences 9 to 10 cannot be read.*create an empty file .*/output.000002.jsonl",
                               [b"output.000001.jsonl: 6 rows"])
-            self.assertEqual(os.listdir(ring.rows), ["output.000001.jsonl"])
+            self.assertEqual(sorted(os.listdir(ring.rows)), [".anel-export", "output.000001.jsonl"])
             (ring.rows / "output.000002.jsonl").touch()
             self.run_ok("export", ring.data, ring.rows)
             self.assertEqual(list(map(payload_of, exported(ring.rows))), numbered(1, 6) + numbered(13, 18))
@@ -168,7 +168,7 @@ class Histories(ReadingTest):
         self.assert_fails(run("export", other.data, ring.rows), 1, "at or before sequence 1[.].*specify a new folder")
         other.remove(1)
         self.assert_fails(run("export", other.data, ring.rows), 1, "at or before sequence 1[.].*specify a new folder")
-        self.assertEqual(os.listdir(ring.rows), ["output.000001.jsonl"])
+        self.assertEqual(sorted(os.listdir(ring.rows)), [".anel-export", "output.000001.jsonl"])
 
     def go_back_in_time(self, ring, restore):
         """Readers have read sequences 9 and 10. Then `restore` takes those back, and other messages get the numbers."""

@@ -28,7 +28,7 @@ NOT_DAMAGED = {
     "exists only while a command runs, or after one was interrupted":
         ".output.<number>.<random> .<kind>.<random>.new .anel.update .anel.replaced .output.update "
         ".anel.new .unfinished .anel-rotate.<key>",
-    "is never read, or only by a reader that checks it": ".keep .anel.old-1 .anel-mirror",
+    "is never read, or only by a reader that checks it": ".keep .anel.old-1 .anel-mirror .anel-export",
     "is written only by the off-site script, and holds no messages": ".anel/last-upload .anel/offsite-damaged .offsite",
     "exists only after an erasure, and store.erase.erase damages it": ".anel/erased .anel/erasing",
     "is only shown as a warning": ".anel/backup-failures/<name>",

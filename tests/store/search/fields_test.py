@@ -157,7 +157,7 @@ class Commands(ReadingTest):
             self.run_ok(*export, "--where", "order.id=7")
             self.assertEqual(self.run_ok(*export, "--where", "order.id=7"), b"")
             self.assertEqual(list(map(payload_of, exported(export[2], output))), EVENTS[:1])
-            self.assert_fails(run(*export, "--where", "order.id=8"), 1, "another filter")
+            self.assert_fails(run(*export, "--where", "order.id=8"), 2, "use --where order.id=7 instead of --where order.id=8")
 
     def test_a_malformed_option_gets_one_line_whose_hint_works(self):
         for options, why in ((["--where", "actor"], "FIELD=VALUE"), (["--where", "=x"], "one or more names"),

@@ -41,6 +41,13 @@ class Reports(SigningTest):
         (self.report / "proofs").write_bytes(self.proofs if proofs is None else proofs)
         return run("verify", self.report, "--public-key", self.public, *options)
 
+    def test_no_other_rows_can_be_exported_into_a_report_or_an_excerpt(self):
+        excerpt = self.workdir / "excerpt"
+        self.run_ok(*self.exporting(excerpt))
+        for target in self.report, excerpt:
+            self.assert_fails(run("export", self.ring.data, target), 2, "is an excerpt or a report")
+            self.assertEqual(list(target.glob("*.jsonl")), [])
+
     def test_a_report_is_the_rows_of_read_and_the_proofs_of_prove(self):
         self.assertCountEqual([path.name for path in self.report.iterdir()], ["rows.csv", "proofs"])
         self.assertEqual(self.rows, self.run_ok("read", self.ring.data, *WHERE, *COLUMNS))
