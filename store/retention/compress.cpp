@@ -183,6 +183,7 @@ private:
         // While both files existed, someone may have deleted the archive, or replaced both with a new plain file.
         ANEL_TRY(check_named(*archive_, archive_name_));
         ANEL_TRY(check_named(plain_, plain_name_));
+        if (ANEL_TRY(plain_.status()).bytes > bytes_) return cancelled("another program has appended to the file");
         ANEL_TRY(remove_tracked(removed_, data_, plain_name_));
         ANEL_TRY(data_.sync());
         if (bytes_ <= free_step_bytes) return {};

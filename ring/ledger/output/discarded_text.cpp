@@ -21,25 +21,44 @@ std::optional<std::uint64_t> source_of_copy(std::string_view name) {
     return name.ends_with(".txt") || name.ends_with(".txt.zst") ? parse_number(take_until('-', name)) : std::nullopt;
 }
 
+/// Returns the name of the copy, which is `prefix` and the checksum.
+Result<std::string> save_copy(const Folders& folders, const File& original, const ReadAt& read, const ByteRange& range,
+                              const std::string& prefix, const std::function<Result<void>()>& confirm = {}) {
+    const auto folder = ANEL_TRY(make_folder(folders, folders.data, discarded_folder));
+    auto copy = ANEL_TRY(NewFile::create_like(original, folder, {.kind = "discarded"}));
+    std::uint32_t crc = 0;
+    ANEL_TRY(for_each_chunk(read, range, [&](BytesView chunk, std::uint64_t) {
+        crc = crc32c(chunk, crc);
+        return copy.append({chunk});
+    }));
+    if (confirm) ANEL_TRY(confirm());
+    auto name = std::format("{}{:08x}.txt", prefix, crc);
+    ANEL_TRY(copy.publish(name));
+    return name;
+}
+
 }  // namespace
+
+std::string copy_name_prefix(std::uint64_t number, std::uint64_t offset) {
+    return std::format("{:06d}-{}-", number, offset);
+}
 
 Result<std::optional<std::filesystem::path>> save_discarded_text(const Folders& folders, const OutputReader& output,
                                                                  const ByteRange& range,
                                                                  const std::function<Result<void>()>& confirm) {
     if (ANEL_TRY(output.is_blank(range))) return std::nullopt;
-    const auto folder = ANEL_TRY(make_folder(folders, folders.data, discarded_folder));
     const auto original = ANEL_TRY(folders.data.open_file(output_name));
-    auto copy = ANEL_TRY(NewFile::create_like(original, folder, {.kind = "discarded"}));
-    std::uint32_t crc = 0;
-    ANEL_TRY(for_each_chunk(output.text(), range, [&](BytesView chunk, std::uint64_t) {
-        crc = crc32c(chunk, crc);
-        return copy.append({chunk});
-    }));
-    if (confirm) ANEL_TRY(confirm());
     const auto& file = output.manifest().with_offset(range.begin);
-    const auto name = std::format("{:06d}-{}-{:08x}.txt", file.number, range.begin - file.base, crc);
-    ANEL_TRY(copy.publish(name));
+    const auto prefix = copy_name_prefix(file.number, range.begin - file.base);
+    const auto name = ANEL_TRY(save_copy(folders, original, output.text(), range, prefix, confirm));
     return folders.path / discarded_folder / name;
+}
+
+Result<std::string> save_appended_text(const Folders& folders, const File& rotated, std::uint64_t number,
+                                       const ByteRange& range) {
+    const auto prefix =
+        std::format("{}{}-", copy_name_prefix(number, range.begin), ANEL_TRY(rotated.times()).modified_ns);
+    return save_copy(folders, rotated, rotated.reader(), range, prefix);
 }
 
 Result<std::string> set_aside(const Folders& folders, const std::string& name) {

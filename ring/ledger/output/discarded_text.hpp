@@ -24,6 +24,15 @@ Result<std::optional<std::filesystem::path>> save_discarded_text(const Folders& 
                                                                  const ByteRange& range,
                                                                  const std::function<Result<void>()>& confirm = {});
 
+/// Durably copies the text that follows the last round of a rotated file. Idempotent while the file stays unchanged.
+/// The name has the file's modification time before the checksum, so that a line that is appended again is saved again.
+/// Returns that name. Fails like save_discarded_text().
+/// @param range  offsets in that file
+Result<std::string> save_appended_text(const Folders& folders, const File& rotated, std::uint64_t number,
+                                       const ByteRange& range);
+/// Returns how the names of all copies from this offset of this output file begin.
+[[nodiscard]] std::string copy_name_prefix(std::uint64_t number, std::uint64_t offset);
+
 /// Durably keeps a rotated file or archive that a repair is about to replace, under a name such as
 /// `000003-1a2b3c4d.txt.zst`. Returns its path relative to the data folder. Fails like save_discarded_text().
 Result<std::string> set_aside(const Folders& folders, const std::string& name);

@@ -312,6 +312,14 @@ BOOST_AUTO_TEST_CASE(an_edited_or_truncated_file_is_not_compressed) {
     BOOST_TEST(again.failed.empty());
 }
 
+BOOST_AUTO_TEST_CASE(text_that_is_appended_during_compression_is_not_deleted_with_the_file) {
+    Ledger ledger{1};
+    Frozen files{3, [&] { std::ofstream{ledger.plain(1), std::ios::app} << "a note"; }};
+    BOOST_TEST(ledger.compress().archived.empty());
+    BOOST_REQUIRE(files.finish());
+    BOOST_TEST(content_of(ledger.plain(1)).ends_with("a note"));
+}
+
 BOOST_AUTO_TEST_CASE(an_interrupted_compression_leaves_the_uncompressed_file_unchanged) {
     Ledger ledger{1, large};
     {
