@@ -328,8 +328,10 @@ void RetentionThread::make_word_indexes(const std::stop_token& stop) {
 }
 
 void RetentionThread::make_archives(const std::stop_token& stop) {
-    if (settings_.compress == Compress::off || Clock::now() < compress_at_) return;
+    if (Clock::now() < compress_at_) return;
     compress_at_ = Clock::now() + wakeup_interval_max / 2;
+    for (const auto& line : appended_text_.run(ledger_, inventory_.plain())) log_warning("{}", line);
+    if (settings_.compress == Compress::off) return;
     if (inventory_.plain().empty()) return compress_error_.clear();
     const auto should_continue = [&] {
         scan_if_due(stop);

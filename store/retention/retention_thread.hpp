@@ -21,6 +21,7 @@
 #include "common/reading/source.hpp"
 #include "ring/ledger/opened_ledger.hpp"
 #include "store/read/folder_reader.hpp"
+#include "store/retention/appended_text.hpp"
 #include "store/retention/compress.hpp"
 #include "store/retention/folder_health.hpp"
 #include "store/retention/prune.hpp"
@@ -119,7 +120,7 @@ private:
     [[nodiscard]] bool is_near_limit(std::uint64_t bytes) const;
     /// Returns count_old_files() for the manifest. The result is cached, because it is too slow to compute every second.
     [[nodiscard]] std::uint64_t old_files_at(WallTime now_us);
-    /// Periodically compresses eligible files. Retention keeps running in the meantime.
+    /// Periodically removes appended text, and compresses eligible files. Retention keeps running in the meantime.
     void make_archives(const std::stop_token& stop);
     /// Periodically indexes archives, even if compression is now disabled. Compression keeps running in the meantime.
     void make_word_indexes(const std::stop_token& stop);
@@ -130,6 +131,7 @@ private:
     Clock::time_point manifest_read_at_ = Clock::now();  ///< when all of the manifest was last read
     FolderHealth health_;
     OutputSettings settings_;  ///< the settings from the last scan, or the defaults if they could not be read
+    AppendedTextRemover appended_text_;
     Backoff backoff_;
     Clock::time_point compress_at_{};
     Clock::time_point index_at_{};

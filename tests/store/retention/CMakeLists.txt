@@ -5,6 +5,7 @@ anel_test(unit.backups SANITIZED ASAN TSAN COMMAND ${in_memory} $<TARGET_FILE:un
 anel_test(nats TIER full NEEDS reader_driver)
 anel_test(rotation_periods SANITIZED)
 anel_test(settings SANITIZED)
+anel_test(appended_text SANITIZED)
 anel_test(archives TIER full SANITIZED)
 anel_test(removed_files TIER full SANITIZED)
 anel_test(retention TIER full SANITIZED)
