@@ -336,8 +336,10 @@ Result<Mirror::Copied> Mirror::copy_file(std::uint64_t number, const std::string
     // A race with a checkpoint or with retention can look like damage, until the next refresh.
     if (unreadable_.insert(file.base + right).second) return Copied::some;
     if (damage_.empty()) {
-        damage_ = std::format("{} cannot be copied from byte {} on, because it or its index is damaged{}",
-                              output.name_of(file), right, repair_hint);
+        damage_ = std::format(
+            "{} cannot be copied from byte {} on, because it or its index is damaged; anel verify shows how to repair "
+            "that",
+            output.name_of(file), right);
     }
     return Copied::damaged;
 }
