@@ -6,10 +6,8 @@ import shutil
 import tempfile
 import unittest
 
-from tests.compatibility.scenario import FORMAT_8, FORMATS, RELEASES, Workplace
+from tests.compatibility.scenario import FORMAT_8, FORMATS, RELEASES, THIS_BOOT, Workplace
 from tests.support.process import wait_until
-
-THIS_BOOT = pathlib.Path("/proc/sys/kernel/random/boot_id").read_text(encoding="ascii").strip()
 
 
 class Releases(unittest.TestCase):

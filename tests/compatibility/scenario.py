@@ -20,6 +20,7 @@ from tests.support.readers import ANEL
 FORMATS = ("classic", "jsonl")
 RELEASES = ("2.0", "2.0-final")  # the recordings of today's format, made with the commits 6060f1e8 and 721917b1
 FORMAT_8 = ("1.0", "1.1", "1.2", "1.3")
+THIS_BOOT = pathlib.Path("/proc/sys/kernel/random/boot_id").read_text(encoding="ascii").strip()
 
 # Every command that takes a data folder, in each way in which it reads or changes one. Only `reset` is missing.
 ON_FOLDER = [
