@@ -19,7 +19,7 @@ add_library(common_system STATIC
   files/io/stored_bytes.cpp files/io/state_lock.cpp files/io/system_calls.cpp
   files/users/path_walk.cpp files/users/permissions.cpp
   files/users/privilege.cpp files/users/root_files.cpp
-  files/data_folder/folder_lock.cpp files/data_folder/folder_version.cpp
+  files/data_folder/folder_version.cpp
   files/data_folder/folders.cpp files/data_folder/power_cut_risk.cpp files/data_folder/remove_tree.cpp
   hash/crc32c.cpp hash/sha256.cpp
   os/acceptor.cpp os/address.cpp os/cgroup.cpp os/keyless_access.cpp os/log.cpp

@@ -1,6 +1,8 @@
 #include "common/text/escape.hpp"
 
+#include <algorithm>
 #include <array>
+#include <cctype>
 #include <charconv>
 #include <cstring>
 #include <optional>
@@ -260,6 +262,17 @@ bool append_unescaped(std::string& raw, std::string_view text) {
     }
     raw.append(text);
     return true;
+}
+
+std::string shell_word(std::string_view text) {
+    const auto is_plain = [](unsigned char letter) {
+        return std::isalnum(letter) != 0 ||
+               std::string_view{"%+,-./:=@_"}.find(static_cast<char>(letter)) != std::string_view::npos;
+    };
+    if (!text.empty() && std::ranges::all_of(text, is_plain)) return std::string{text};
+    std::string word = "'";
+    for (const char letter : text) word += letter == '\'' ? R"('\'')" : std::string{letter};
+    return word + "'";
 }
 
 }  // namespace anel

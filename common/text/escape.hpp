@@ -13,6 +13,9 @@ void append_escaped(std::string& text, std::string_view payload);
 /// Like append_escaped(), but keeps backslashes, because parts of the text may already be escaped.
 void append_printable(std::string& text, std::string_view raw);
 
+/// Quotes the text if necessary, so that a shell reads it as one word.
+[[nodiscard]] std::string shell_word(std::string_view text);
+
 /// Appends `"key":"text"` to a JSON object. If the value is not valid UTF-8, appends `"key_base64":"..."` instead.
 void append_json_member(std::string& text, std::string_view key, std::string_view raw);
 

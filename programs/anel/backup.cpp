@@ -13,12 +13,11 @@
 #include "common/text/plural.hpp"
 #include "programs/anel/commands.hpp"
 #include "programs/anel/doctor/running.hpp"
-#include "programs/anel/support/moved_folder.hpp"
 #include "programs/anel/support/progress_line.hpp"
 #include "programs/anel/support/report_json.hpp"
+#include "programs/anel/support/this_machine.hpp"
 #include "programs/shared/cli/console.hpp"
 #include "ring/ledger/last_backup.hpp"
-#include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/removals.hpp"
 #include "ring/ledger/output_settings.hpp"
 #include "store/backup/backup.hpp"
@@ -37,7 +36,7 @@ struct BackupFlags {
 /// Returns instructions for restoring the backup. The result is empty if `anel migrate` has closed the source folder,
 /// because a ring cannot be started from such a backup.
 std::string how_to_restore(const BackupReport& report, const BackupFlags& flags) {
-    if (was_moved(flags.folder)) return {};
+    if (DataFolder::was_moved(flags.folder)) return {};
     return std::format("To restore: anel restore {} FOLDER{}", flags.target,
                        report.is_of_replica ? ", with --replica for a node with ANEL_LEDGER" : "");
 }
@@ -46,8 +45,8 @@ std::string how_to_restore(const BackupReport& report, const BackupFlags& flags)
 /// @return why the folder may lack acked messages, or an empty string if it is up to date
 std::string why_not_current(const std::string& folder) {
     using namespace std::chrono_literals;
-    auto folders = open_folder_to_read(folder);
-    if (!folders || !open_inner_folders(*folders) || !is_bound_to_log(*folders).value_or(false)) return {};
+    const auto folders = DataFolder::open(folder, Intent::enter);
+    if (!folders || folders->kind() != FolderKind::replica) return {};
     Settings settings;
     settings.data = folder;
     const auto round_of = [](const NodeAnswer& answer) { return answer.status ? answer.status->round : 0; };
@@ -101,11 +100,9 @@ void print_report(BackupReport report, const BackupFlags& flags, bool is_current
 /// Records the time of the backup in the data folder, so that the nodes can report its age. The file is written as the
 /// folder's owner. Does nothing if the source is itself a backup.
 Result<void> record_backup(const std::string& folder, std::chrono::sys_seconds begun, const BackupReport& report) {
-    auto folders = ANEL_TRY(open_folder_to_read(folder));
-    ANEL_TRY(open_inner_folders(folders));
-    return ANEL_TRY(has_marker(folders, Marker::backup))
-               ? Result<void>{}
-               : write_backup_time(folders, last_backup_file, begun, report.last_entry);
+    const auto folders = ANEL_TRY(DataFolder::open(folder, Intent::inspect));
+    return folders.has_backup_files() ? Result<void>{}
+                                      : write_backup_time(folders, last_backup_file, begun, report.last_entry);
 }
 
 std::unexpected<Error> old_damage_error(const BackupReport& report, const BackupFlags& flags) {
@@ -173,7 +170,7 @@ int run_backup(const BackupFlags& flags) {
     std::fflush(stdout);
     describe_hold(hold, flags);
     if (!report) return fail("backup", report.error());
-    warn_if_moved("backup", flags.folder);
+    print_notice("backup", flags.folder, Intent::back_up);
     if (const auto* gap = report->check.find(FindingKind::file_missing)) {
         print_error("anel backup: in both the backup and the original, {}\n", gap->line());
     } else {

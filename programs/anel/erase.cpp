@@ -11,7 +11,6 @@
 
 #include "anel/client.hpp"
 #include "common/files/data_folder/errors.hpp"
-#include "common/files/data_folder/folder_lock.hpp"
 #include "common/files/users/permissions.hpp"
 #include "common/files/users/privilege.hpp"
 #include "common/os/clock.hpp"
@@ -27,7 +26,6 @@
 #include "programs/anel/support/rotation.hpp"
 #include "programs/anel/support/time_text.hpp"
 #include "programs/shared/cli/console.hpp"
-#include "ring/ledger/markers.hpp"
 #include "store/erase/erase.hpp"
 #include "store/erase/other_copies.hpp"
 #include "store/keys/key_files.hpp"
@@ -157,32 +155,17 @@ Result<ErasureSelection> choose_selection(const EraseFlags& flags) {
 }
 
 Result<void> check_can_erase(const OpenedLedger& ledger) {
-    const auto& folders = ledger.folders;
-    const auto folder = shell_word(folders.path.string());
-    if (ANEL_TRY(has_marker(folders, Marker::backup)))
-        return unusable(folder + " is a backup", "specify its data folder, and add --also " + folder);
-    ANEL_TRY(check_not_closed(folders));
-    if (!is_jsonl(ledger.file.identity().format)) {
-        return unusable(
-            "the classic format has no room for the hash of an erased message",
-            std::format("start a new ring with ANEL_FORMAT=jsonl, and copy the other messages with: anel read "
-                        "{} -z --exclude TEXT | anel send -z --nodes NEW_NODES -. Then delete the old folder "
-                        "and its backups",
-                        folder));
-    }
-    if (!ANEL_TRY(is_bound_to_log(folders))) return {};
-    return unusable(
-        "a ring on NATS cannot erase, because its stream allows no deletion",
-        std::format("stop all nodes, and run: anel backup {} COPY; anel restore COPY SINGLE. Start a node on "
-                    "SINGLE, erase there, and stop it. Then run anel migrate SINGLE with a new folder for "
-                    "each machine, and use a new name in ANEL_LEDGER. Finally, delete the old stream and "
-                    "folders, and COPY",
-                    folder));
+    if (is_jsonl(ledger.file.identity().format)) return {};
+    return unusable("the classic format has no room for the hash of an erased message",
+                    std::format("start a new ring with ANEL_FORMAT=jsonl, and copy the other messages with: anel read "
+                                "{} -z --exclude TEXT | anel send -z --nodes NEW_NODES -. Then delete the old folder "
+                                "and its backups",
+                                shell_word(ledger.folders.path.string())));
 }
 
 Result<void> check_is_backup_of(const OpenedLedger& ledger, const std::string& backup) {
     const auto copy = ANEL_TRY(open_to_read(backup));
-    if (!ANEL_TRY(has_marker(copy.folders, Marker::backup)))
+    if (!copy.folders.has_backup_files() || copy.folders.is_replicated())
         return unusable(std::format("--also: {} is not a backup", backup), "");
     if (copy.file.identity().id == ledger.file.identity().id) return {};
     return unusable(std::format("--also: {} holds a different ledger from {}", backup, ledger.folders.path.string()),
@@ -219,22 +202,19 @@ public:
 
 private:
     ReadResult<void> open() {
-        const auto ledger = ANEL_TRY(open_to_read(flags_.folder));
+        folders_ = ANEL_TRY(DataFolder::open(flags_.folder, Intent::erase));
+        const auto ledger = ANEL_TRY(open_ledger(folders_));
         ANEL_TRY(check_can_erase(ledger));
         for (const auto& backup : flags_.backups) {
             ANEL_TRY(add_target_folder(backup));
-            if (flags_.yes && ANEL_TRY(open_folder_to_read(backup).and_then(is_unsettled_backup))) {
+            if (flags_.yes && ANEL_TRY(DataFolder::open(backup, Intent::enter).and_then(is_unsettled_backup))) {
                 const auto alone = ANEL_TRY(lock_backup(backup, LockKind::exclusive, options_.timeout));
                 ANEL_TRY(settle_update(backup));
             }
             const auto locked = ANEL_TRY(lock_backup(backup, LockKind::shared, options_.timeout));
             ANEL_TRY(check_is_backup_of(ledger, backup));
         }
-        folders_ = ledger.folders;
-        if (flags_.yes) {
-            ANEL_TRY(share_folder_lock(folders_.data, folders_));  // like a node, so that no adoption can run
-            lock_ = ANEL_TRY(lock_out_rewrites(folders_));
-        }
+        if (flags_.yes) lock_ = ANEL_TRY(lock_out_rewrites(folders_));
         listed_ = ANEL_TRY(read_erased(folders_));
         interrupted_ = ANEL_TRY(read_erasure(folders_, erasing_name));
         return {};
@@ -328,7 +308,7 @@ private:
         .record_and_rotate = [this](const Erasure& erasure) { return record_and_rotate(flags_, erasure, recorded_); },
         .timeout = std::chrono::milliseconds{timeout_ms_of(flags_.timeout_s)},
         .progress = progress_.callback()};
-    Folders folders_;
+    DataFolder folders_;
     File lock_;
     SequenceSet listed_;
     Erasure interrupted_;

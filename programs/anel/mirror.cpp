@@ -3,6 +3,7 @@
 
 #include "common/base/print_error.hpp"
 #include "programs/anel/commands.hpp"
+#include "programs/anel/support/this_machine.hpp"
 #include "programs/shared/cli/console.hpp"
 #include "store/mirror/mirror.hpp"
 
@@ -21,8 +22,9 @@ struct MirrorFlags {
 int run_mirror(const MirrorFlags& flags) {
     catch_signals();
     const auto warn = [](const std::string& text) { print_error("anel mirror: {}\n", text); };
-    if (const auto usable = open_folder_to_read(flags.folder).and_then(check_folder_version); !usable)
+    if (const auto usable = DataFolder::open(flags.folder, Intent::read); !usable)
         return fail("mirror", usable.error());
+    print_notice("mirror", flags.folder);
     const auto mirror = Mirror::open(flags.folder, flags.target, warn);
     if (!mirror) return fail("mirror", mirror.error());
     std::string last_error;

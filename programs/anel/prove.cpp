@@ -12,6 +12,7 @@
 #include "programs/anel/support/await_head.hpp"
 #include "programs/anel/support/chosen_source.hpp"
 #include "programs/anel/support/read_exit_code.hpp"
+#include "programs/anel/support/this_machine.hpp"
 #include "programs/shared/cli/console.hpp"
 #include "programs/shared/cli/print_json.hpp"
 #include "store/signing/heads_folder.hpp"
@@ -51,6 +52,7 @@ int prove_message(const ProveFlags& flags) {
     }
     const auto chosen = open_source(flags.where, flags.key_file);
     if (!chosen) return fail("prove", chosen.error());
+    if (chosen->folder) print_notice("prove", *chosen->folder);
     auto heads = await_head(flags.heads, {sequence}, flags.timeout_s);
     if (!heads) return fail("prove", heads.error());
     const auto proof = make_proof(*chosen->source, {std::move(heads->list), heads->covering, {sequence}});

@@ -5,8 +5,6 @@
 #include <print>
 
 #include "common/base/print_error.hpp"
-#include "common/files/data_folder/folder_lock.hpp"
-#include "common/files/io/file_lock.hpp"
 #include "common/os/clock.hpp"
 #include "common/reading/source.hpp"
 #include "common/text/plural.hpp"
@@ -16,7 +14,6 @@
 #include "programs/shared/cli/console.hpp"
 #include "programs/shared/cli/print_json.hpp"
 #include "programs/shared/settings/ledger_settings.hpp"
-#include "ring/ledger/markers.hpp"
 #include "store/read/folder_reader.hpp"
 #include "store/retention/prune.hpp"
 
@@ -24,7 +21,7 @@ namespace anel::command {
 namespace {
 
 struct PruneFlags {
-    std::string folder = default_data_folder();
+    std::string folder;
     std::string bytes;
     std::string days;
     bool dry_run = false;
@@ -35,15 +32,15 @@ struct PruneFlags {
 
 /// Returns the limits from the command line, or the ledger's stored limits if none were given. The two are never
 /// combined, because that could delete more than the user asked for.
-Result<RetentionLimits> retention_limits_of(const PruneFlags& flags) {
+Result<RetentionLimits> retention_limits_of(const PruneFlags& flags, const DataFolder& folder) {
     Values given;
     if (!flags.bytes.empty()) given["retention_bytes"] = flags.bytes;
     if (!flags.days.empty()) given["retention_days"] = flags.days;
     auto settings = ANEL_TRY(with_values({}, {"flag", given}));
     bool has_gap = false;
     if (given.empty()) {
-        const auto ledger = ANEL_TRY(open_to_read(flags.folder));
-        if (ANEL_TRY(has_marker(ledger.folders, Marker::backup))) {
+        const auto ledger = ANEL_TRY(open_ledger(folder));
+        if (folder.has_backup_files() && !folder.is_replicated()) {
             return failure(ErrorCode::bad_configuration, flags.folder + " is a backup, which has no limits of its own",
                            "specify --retention-bytes or --retention-days");
         }
@@ -64,14 +61,6 @@ Result<PruneReport> prune_manually(const PruneFlags& flags, RetentionLimits limi
                                    sleep_for(10ms);
                                    return true;
                                }};
-    auto locked = ANEL_TRY(open_folder_to_read(flags.folder));
-    ANEL_TRY(open_inner_folders(locked));
-    // A restore or an upload copies a backup file by file, so no file may disappear meanwhile.
-    if (flags.dry_run || !ANEL_TRY(has_marker(locked, Marker::backup))) {
-        ANEL_TRY(share_folder_lock(locked.data, locked));
-    } else if (locked.data.lock(LockKind::exclusive) == Lock::busy) {
-        return unusable(flags.folder + " is being updated, restored or uploaded", "try again when that has finished");
-    }
     // A rotated file cannot be deleted until a checkpoint covers it. Wait briefly for that checkpoint, in case the user
     // has just run `anel rotate`.
     const PruneOptions trial{
@@ -115,13 +104,13 @@ std::uint64_t oldest_age_days(const std::string& folder, const PruneReport& repo
     return static_cast<std::uint64_t>(age_s) / seconds_of_day;
 }
 
-bool is_live_replica(const std::string& folder) {
-    const auto ledger = open_to_read(folder);
-    return ledger && is_bound_to_log(ledger->folders).value_or(false);
-}
-
-int run_prune(const PruneFlags& flags) {
-    const auto limits = retention_limits_of(flags);
+int run_prune(PruneFlags flags) {
+    const auto folder = folder_to_change("prune", flags.folder).and_then([&](const std::string& path) {
+        return DataFolder::open(flags.folder = path, Intent::prune, flags.dry_run ? Run::dry : Run::real);
+    });
+    if (!folder) return fail("prune", folder.error());
+    print_notice("prune", flags.folder, Intent::prune);
+    const auto limits = retention_limits_of(flags, *folder);
     if (!limits) return fail("prune", limits.error());
     const auto report = prune_manually(flags, flags.has_limits() ? *limits : RetentionLimits{});
     if (!report) return fail("prune", report.error());
@@ -148,7 +137,7 @@ int run_prune(const PruneFlags& flags) {
     } else {
         std::print("{} bytes {} retained\n", report->retained_bytes, flags.dry_run ? "would be" : "are");
     }
-    if (is_live_replica(flags.folder)) std::print(flags.json ? stderr : stdout, "{}\n", servers_copy_notice);
+    if (folder->kind() == FolderKind::replica) std::print(flags.json ? stderr : stdout, "{}\n", servers_copy_notice);
     if (obstacle.empty() && limits->days != 0 && age > 2 * limits->days) {
         print_error(
             "anel prune: the oldest remaining message is {} days old, not {}. Only whole files are removed, and "

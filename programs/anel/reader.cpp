@@ -10,7 +10,6 @@
 #include "programs/shared/cli/console.hpp"
 #include "programs/shared/cli/print_json.hpp"
 #include "ring/ledger/durable_rounds.hpp"
-#include "store/read/read_only_backup.hpp"
 #include "store/read/reader_names.hpp"
 #include "store/retention/backup_failures.hpp"
 
@@ -53,15 +52,19 @@ Result<void> print_readers(OpenedLedger opened, const ReaderFlags& flags) {
 Result<void> do_reader_action(ReaderFlags flags) {
     // The `list` action has no NAME argument, so its first argument is the data folder.
     if (flags.action == "list" && flags.data.empty()) std::swap(flags.name, flags.data);
-    if (flags.data.empty()) flags.data = default_data_folder();
     if ((flags.action == "list") != flags.name.empty()) {
         return failure(ErrorCode::bad_configuration, "remove requires a reader NAME; list does not accept one");
     }
     if (flags.json && flags.action != "list")
         return failure(ErrorCode::bad_configuration, "--json applies only to anel reader list");
-    auto opened = ANEL_TRY(open_to_read(flags.data));
-    if (flags.action == "list") return print_readers(std::move(opened), flags);
-    ANEL_TRY(check_not_backup(opened.folders));
+    if (flags.action == "list") {
+        if (flags.data.empty()) flags.data = default_data_folder();
+        print_notice("reader", flags.data);
+        return print_readers(ANEL_TRY(open_to_read(flags.data)), flags);
+    }
+    flags.data = ANEL_TRY(folder_to_change("reader", flags.data));
+    const auto folders = ANEL_TRY(DataFolder::open(flags.data, Intent::configure));
+    const auto opened = ANEL_TRY(open_ledger(folders));
     if (check_reader_name(flags.name) && ANEL_TRY(remove_reader(opened.folders, flags.name)))
         return clear_backup_failures(opened.folders);
     return failure(

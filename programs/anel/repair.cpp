@@ -18,7 +18,7 @@
 #include "store/repair/auto_repair.hpp"
 #include "store/repair/backup_commit.hpp"
 #include "store/repair/healing/heal.hpp"
-#include "store/repair/repair.hpp"
+#include "store/repair/plan.hpp"
 
 namespace anel::command {
 namespace {
@@ -80,14 +80,14 @@ Result<HealReport> heal_and_print(const RepairFlags& flags, const RepairOptions&
 /// After heal(), the nodes have to be stopped only if there is work left for a plain repair.
 Result<RepairReport> repair_rest(const RepairOptions& options) {
     if (options.source.empty() || options.mode == RepairMode::adopt) return repair(options);
-    auto plan = preview_repair(options);
-    if (plan && (plan->preparation || (plan->needs_rewrite() && plan->may_rewrite()))) return repair(options);
-    return plan;
+    auto plan = ANEL_TRY(plan_repair(options));
+    return plan.changes_folder() ? repair(options) : std::move(plan.report);
 }
 
 /// Gives the files that root has put into the folder to its owner, who could not read them otherwise.
-void take_over_from_root(const std::filesystem::path& folder) {
-    if (count_root_files(folder).count == 0) return;
+void take_over_from_root(const std::filesystem::path& folder, Intent intent) {
+    const auto opened = DataFolder::open(folder, Intent::enter);
+    if (!opened || !opened->allows(intent) || count_root_files(folder).count == 0) return;
     // An interrupted `anel backup --update` leaves hard-linked files, which chown_root_files() would skip. Errors are
     // ignored here, because repair() reports them.
     static_cast<void>(settle_restored_backup(folder));
@@ -109,15 +109,17 @@ int fail_repair(Error error) {
 
 int run(const RepairFlags& flags) {
     RepairOptions options;
-    options.folder = flags.folder.empty() ? default_data_folder() : flags.folder;
+    const auto folder = folder_to_change("repair", flags.folder);
+    if (!folder) return fail("repair", folder.error());
+    options.folder = *folder;
     keep_others_out_like(options.folder);
     if (flags.automatic) {
         const auto done = auto_repair(options.folder);
         if (done && !done->empty()) std::print("{}\n", *done);
         return done ? exit_success : fail("repair", done.error());
     }
-    if (flags.folder.empty() && flags.adopt && !flags.dry_run) {
-        if (const auto safe = default_folder_to_change(); !safe) return fail("repair", safe.error());
+    if (flags.folder.empty() && flags.adopt && variable("ANEL_DATA").empty() && options.folder.is_relative()) {
+        if (const auto safe = check_is_of_ring(*folder); !safe) return fail("repair", safe.error());
     }
     options.mode = flags.adopt ? RepairMode::adopt : RepairMode::rewrite;
     options.accept_loss = flags.accept_loss;
@@ -133,7 +135,8 @@ int run(const RepairFlags& flags) {
     if (environment.contains("format")) options.format = settings->format;
     options.settings = settings->output;
     BadBlocks bad_blocks;
-    if (!flags.dry_run) take_over_from_root(options.folder);
+    if (!flags.dry_run) take_over_from_root(options.folder, options.intent());
+    print_notice("repair", options.folder, options.intent());
     ProgressLine progress{"repair"};
     options.progress = progress.callback();
     auto healed = flags.from.empty() ? HealReport{} : heal_and_print(flags, options, progress);
@@ -155,9 +158,8 @@ int run(const RepairFlags& flags) {
     report->saved_text.insert(report->saved_text.begin(), healed->saved_text.begin(), healed->saved_text.end());
     print_healed(report->healing, flags);
     // The repair may have cured what the first attempt could not, so only the last attempt says what is left.
-    const bool heals_again =
-        !flags.from.empty() && !flags.dry_run &&
-        (healed->obstacle || !healed->left.empty() || (report->adopted && report->gives_up_text()));
+    const bool heals_again = !flags.from.empty() && !flags.dry_run &&
+                             (healed->obstacle || !healed->left.empty() || (flags.adopt && report->gives_up_text()));
     auto more = heals_again ? heal_and_print(flags, options, progress) : HealReport{};
     if (more && more->obstacle) more = std::unexpected{Error{*more->obstacle}};
     if (heals_again && more) healed->left = more->left;
@@ -170,7 +172,6 @@ int run(const RepairFlags& flags) {
         report->is_loss_healed = report->gives_up_text() && serves_every_message(options);
         progress.clear();
     }
-    const bool is_whole = !report->needs_adoption() && !report->needs_operator();
     if (flags.json) {
         auto json = report_as_json(*report);
         json["key_names"] = clients_in(options.folder);
@@ -179,12 +180,12 @@ int run(const RepairFlags& flags) {
         print_json(json);
     } else {
         auto lines = describe(*report, options);
-        if (has_healed && is_whole && !report->adopted) lines.back() = "repaired";
+        if (has_healed && report->leaves_usable_folder() && !report->adopted) lines.back() = "repaired";
         for (const auto& line : lines) std::print("{}\n", line);
         if (flags.adopt && report->has(FindingKind::ledger_copied)) print_restored_keys(options.folder);
     }
     if (!more) return fail_repair(more.error());  // after the report, which says what the salvage has given up
-    return report->adopted || is_whole ? exit_success : exit_unrepaired;
+    return report->leaves_usable_folder() ? exit_success : exit_unrepaired;
 }
 
 }  // namespace

@@ -5,14 +5,10 @@
 #include <memory>
 #include <print>
 
-#include "common/files/data_folder/errors.hpp"
-#include "common/files/data_folder/folder_lock.hpp"
-#include "common/files/data_folder/folder_version.hpp"
 #include "common/files/data_folder/remove_tree.hpp"
 #include "programs/anel/commands.hpp"
 #include "programs/anel/support/this_machine.hpp"
 #include "programs/shared/cli/console.hpp"
-#include "ring/ledger/markers.hpp"
 #include "store/read/folder_reader.hpp"
 
 namespace anel::command {
@@ -42,24 +38,19 @@ bool has_no_message(const std::string& folder) {
 /// Returns the only folder that need not be named. ANEL_DATA and the package's folder may hold a log to keep.
 Result<std::string> folder_of_demo() {
     const std::string demo = "shared_data";
-    if (std::error_code error; std::filesystem::is_directory(demo, error)) return check_is_of_ring(demo);
+    if (std::error_code error; std::filesystem::is_directory(demo, error))
+        return check_is_of_ring(demo).transform([&] { return demo; });
     return failure(ErrorCode::bad_configuration, "there is no demo in ./shared_data, so nothing was changed",
                    "to delete any other log, specify its folder: anel reset --yes FOLDER");
 }
 
 Result<int> reset(ResetFlags flags) {
     if (flags.folder.empty()) flags.folder = ANEL_TRY(folder_of_demo());
-    auto folders = ANEL_TRY(open_data_folder(flags.folder, std::nullopt, OldLedger::allow));
-    ANEL_TRY(take_exclusive_folder_lock(folders.data, folders));
-    if (!old_format_of(folders) && open_inner_folders(folders).value_or(false) && ANEL_TRY(is_bound_to_log(folders)) &&
-        !has_no_message(flags.folder)) {
-        return unusable(std::format("{} belongs to a ring on several machines, and its ledger is on the NATS servers",
-                                    flags.folder),
-                        "to replace only this replica, give its node another folder or volume. To start over, give all "
-                        "nodes empty folders and change the name at the end of ANEL_LEDGER");
-    }
+    const auto folders = ANEL_TRY(DataFolder::open(flags.folder, Intent::reset));
+    if (folders.kind() == FolderKind::replica && !has_no_message(flags.folder)) return folders.refusal(Intent::reset);
+    const auto filling = ANEL_TRY(folders.lock_filling());
     const auto names = ANEL_TRY(names_of_ring(folders));
-    if (!names.empty() && !flags.yes) {
+    if ((!names.empty() || filling.valid()) && !flags.yes) {
         return fail("reset",
                     std::format("nothing was removed. This would delete all messages in {}, the ring's settings and "
                                 "its client keys. To confirm, add --yes",
@@ -73,6 +64,7 @@ Result<int> reset(ResetFlags flags) {
         else ANEL_TRY(removed);
     }
     ANEL_TRY(kept);
+    ANEL_TRY(folders.finish_filling());
     std::print("Reset {}. The next node to start will create a new ledger.\n", flags.folder);
     return exit_success;
 }

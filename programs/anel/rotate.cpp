@@ -1,18 +1,33 @@
 // `anel rotate`: rotates output.txt immediately.
 #include <memory>
 
+#include "common/files/users/privilege.hpp"
 #include "programs/anel/commands.hpp"
 #include "programs/anel/support/rotation.hpp"
 #include "programs/anel/support/this_machine.hpp"
 #include "programs/shared/cli/console.hpp"
 
 namespace anel::command {
+namespace {
+
+/// Fails at once if no node can run on the folder. A user with a key needs no access to it.
+Result<void> check_folder(const RotateOptions& options) {
+    if (options.folder.empty() && !options.nodes.empty()) return {};
+    const auto path = ANEL_TRY(folder_to_change("rotate", options.folder));
+    if (options.folder.empty() && !has_default_ring()) return {};  // the demo's ports will be tried
+    const auto folder = DataFolder::open(path, Intent::enter);
+    leave_data_folder();
+    return folder && folder->kind() != FolderKind::empty ? folder->allows(Intent::configure) : Result<void>{};
+}
+
+}  // namespace
 
 Command rotate_command() {
     auto options = std::make_shared<RotateOptions>();
     Command command{"rotate", "Rotate output.txt now", [options] {
                         catch_signals();
-                        const auto done = rotate_now(*options, "rotate");
+                        const auto done =
+                            check_folder(*options).and_then([&] { return rotate_now(*options, "rotate"); });
                         return done ? exit_success : fail("rotate", done.error());
                     }};
     add_folder_argument(command, options->folder);

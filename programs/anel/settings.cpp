@@ -3,7 +3,6 @@
 #include <memory>
 #include <print>
 
-#include "common/files/data_folder/folder_lock.hpp"
 #include "common/files/io/file_lock.hpp"
 #include "common/os/clock.hpp"
 #include "common/text/plural.hpp"
@@ -14,18 +13,15 @@
 #include "programs/shared/cli/print_json.hpp"
 #include "programs/shared/settings/ledger_settings.hpp"
 #include "programs/shared/settings/settings_json.hpp"
-#include "ring/ledger/check_start.hpp"
-#include "ring/ledger/markers.hpp"
 #include "ring/ledger/opened_ledger.hpp"
 #include "ring/ledger/register_files.hpp"
-#include "store/read/read_only_backup.hpp"
 #include "store/retention/prune.hpp"
 
 namespace anel::command {
 namespace {
 
 struct SettingsFlags {
-    std::string folder = default_data_folder();
+    std::string folder;
     Values values;
     bool yes = false;
     bool json = false;
@@ -60,15 +56,11 @@ std::string text_of(const DueText& due) {
 }
 
 Result<SettingsChange> change_settings(const SettingsFlags& flags) {
-    const auto ledger = ANEL_TRY(open_to_read(flags.folder));
-    const auto& folders = ledger.folders;
-    File lock;
-    if (!flags.values.empty()) {
-        ANEL_TRY(check_not_backup(folders));
-        ANEL_TRY(share_folder_lock(folders.data, folders));
-        lock = ANEL_TRY(lock_out_other_writers(folders.anel));
-    }
-    SettingsChange change{.format = ledger.file.identity().format, .is_replica = ANEL_TRY(is_replica(folders))};
+    const auto folders =
+        ANEL_TRY(DataFolder::open(flags.folder, flags.values.empty() ? Intent::read : Intent::configure));
+    const auto ledger = ANEL_TRY(open_ledger(folders));
+    const auto lock = flags.values.empty() ? File{} : ANEL_TRY(lock_out_other_writers(folders.anel));
+    SettingsChange change{.format = ledger.file.identity().format, .is_replica = folders.is_replicated()};
     change.after = change.before = ANEL_TRY(read_settings(folders));
     const auto wanted = ANEL_TRY(with_values(change.before, {"flag", flags.values}));
     if (retains_less(wanted, change.before)) {
@@ -82,7 +74,7 @@ Result<SettingsChange> change_settings(const SettingsFlags& flags) {
     if (change.due.any() && wanted.retention.bytes != 0) {
         ANEL_TRY(allow_removal(folders, change.due.last_file, wanted.retention.bytes));
     }
-    if (change.needs_restart()) ANEL_TRY(put_marker(folders, Marker::new_rotation));
+    if (change.needs_restart()) ANEL_TRY(unshared_rotation(folders).put());
     ANEL_TRY(replace_settings(folders, wanted));
     return change;
 }
@@ -123,9 +115,14 @@ void print_change(const SettingsChange& change, const std::string& folder) {
     std::print("restart the nodes one by one, starting with this folder's node, so that they use the new rotation\n");
 }
 
-int run(const SettingsFlags& flags) {
+int run(SettingsFlags flags) {
+    if (flags.folder.empty() && flags.values.empty()) flags.folder = default_data_folder();
+    const auto folder = folder_to_change("settings", flags.folder);
+    if (!folder) return fail("settings", folder.error());
+    flags.folder = *folder;
     const auto change = change_settings(flags);
     if (!change) return fail("settings", change.error());
+    print_notice("settings", flags.folder);
     if (flags.json) {
         auto json = settings_json<nlohmann::json>(change->format, change->after);
         json["changed"] = change->after != change->before;

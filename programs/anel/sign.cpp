@@ -13,8 +13,8 @@
 #include "common/reading/named_reader.hpp"
 #include "programs/anel/commands.hpp"
 #include "programs/anel/support/chosen_source.hpp"
-#include "programs/anel/support/moved_folder.hpp"
 #include "programs/anel/support/read_exit_code.hpp"
+#include "programs/anel/support/this_machine.hpp"
 #include "programs/shared/cli/console.hpp"
 #include "programs/shared/cli/print_json.hpp"
 #include "store/read/reader_names.hpp"
@@ -103,7 +103,8 @@ public:
         if (!tailed) return report(tailed.error());
         if (end_) commit_cursor();
         print_newest();
-        if (is_moved_) return fail("sign", moved_text(*chosen_.folder), exit_incomplete);
+        if (chosen_.folder) print_notice("sign", *chosen_.folder);
+        if (is_moved_) return exit_incomplete;
         return flags_.until_end && !is_done() ? fail("sign", "stopped before the end of the output", exit_incomplete)
                                               : exit_success;
     }
@@ -165,7 +166,7 @@ private:
         const auto due_in = std::chrono::ceil<std::chrono::milliseconds>(sign_at_ - steady_now());
         const auto wait = has_unsigned() ? std::clamp(due_in, std::chrono::milliseconds{1}, slice) : slice;
         // Check before reading, because the last messages may have arrived just before the folder was closed.
-        const bool is_closed = is_idle_ && chosen_.folder && was_moved(*chosen_.folder);
+        const bool is_closed = is_idle_ && chosen_.folder && DataFolder::was_moved(*chosen_.folder);
         const auto batch = ANEL_TRY(chosen_.source->read(signer_.cursor(), batch_bytes, wait));
         if (batch) ANEL_TRY(signer_.take(*batch));
         is_idle_ = batch && batch->rounds.empty();
@@ -255,7 +256,8 @@ int run_sign(const SignFlags& flags) {
         const auto made = make_signing_key(flags);
         return made ? exit_success : fail("sign", made.error());
     }
-    auto chosen = open_source(flags.where, flags.key_file);
+    const auto folder = flags.where.empty() ? folder_to_change("sign", {}) : "";
+    auto chosen = folder.and_then([&](const auto&) { return open_source(flags.where, flags.key_file); });
     if (!chosen) return fail("sign", chosen.error());
     auto signer = open_signer(flags);
     if (!signer) return fail("sign", signer.error());

@@ -9,15 +9,15 @@ namespace anel {
 
 bool SpaceCheck::has_space() const {
     if (is_free()) return true;
-    auto folders = open_folder_to_read(folder_);
-    if (folders && open_inner_folders(*folders).value_or(false)) FileLedger::remove_spares(*folders);
+    if (const auto folders = DataFolder::open(folder_, Intent::inspect); folders && folders->has_ledger())
+        FileLedger::remove_spares(*folders);
     return is_free();
 }
 
 bool SpaceCheck::is_free() const {
     // Check the free space with statvfs() before trying to allocate it. An allocation that fails still fills the disk
     // briefly, which could disrupt a NATS server on the same disk.
-    const auto folders = open_folder_to_read(folder_);
+    const auto folders = DataFolder::open(folder_, Intent::enter);
     if (!folders) return true;
     if (const auto volume = folders->data.volume(); volume && volume->free_bytes < bytes_) return false;
     const auto tried = try_free_space(folders->data, bytes_);

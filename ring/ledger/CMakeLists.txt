@@ -16,13 +16,13 @@ add_library(ring_ledger STATIC
   journal/sync_thread.cpp
   check_start.cpp
   checkpoint_thread.cpp
+  data_folder.cpp
   durable_rounds.cpp
   file_ledger.cpp
   foreign_text.cpp
   last_backup.cpp
   last_block.cpp
   ledger_file.cpp
-  markers.cpp
   grant.cpp
   output_recovery.cpp
   register_files.cpp

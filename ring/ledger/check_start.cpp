@@ -6,7 +6,6 @@
 #include "common/files/data_folder/errors.hpp"
 #include "common/text/plural.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
-#include "ring/ledger/markers.hpp"
 
 namespace anel {
 namespace {
@@ -45,10 +44,10 @@ const FileIdentity& output_of(const LedgerIdentity& identity, const OutputFile& 
     return file.number == 1 ? identity.output : file.identity;
 }
 
-Result<void> check_files(const Folders& folders, const LedgerFile& file, const OutputReader& output) {
+Result<void> check_files(const DataFolder& folders, const LedgerFile& file, const OutputReader& output) {
     const std::string where = folders.path.string();
     if (!same_file(file.present(), file.identity().file)) {
-        if (ANEL_TRY(is_bound_to_log(folders))) {
+        if (folders.kind() == FolderKind::replica) {
             return modified_externally(
                 std::format("{}/.anel was copied or restored", where),
                 std::format("a node with ANEL_LEDGER can use the folder if it is complete; otherwise {}",
@@ -63,7 +62,7 @@ Result<void> check_files(const Folders& folders, const LedgerFile& file, const O
     if (!same_file(output.identity(), output_of(file.identity(), output.newest()))) {
         if (rotated) return manifest_is_cut(folders.path);
         return modified_externally(std::format("{}/output.txt was replaced by another file", where),
-                                   hint_for(folders, adopt_other_output(folders)));
+                                   folders.suited(adopt_other_output(folders)));
     }
     return {};
 }
@@ -77,7 +76,7 @@ Result<void> check_not_from_backup(const Folders& folders, const Segment& newest
         hints::salvage(folders.path, "move the original file back if you still have it, even if it is damaged. Then "));
 }
 
-Result<void> check_no_remains(const Folders& folders) {
+Result<void> check_no_remains(const DataFolder& folders) {
     auto replaced = ANEL_TRY(folders.data.has(std::format("{}/ledger", unfinished_ledger)));
     if (replaced && !folders.anel.valid()) {
         return ledger_damaged(std::format("a repair of {} was interrupted", folders.path.string()),
@@ -89,39 +88,58 @@ Result<void> check_no_remains(const Folders& folders) {
         if (!ANEL_TRY(LedgerFile::open(folders, true))) {
             return ledger_damaged(
                 std::format("{}/.anel/ledger is missing, but .anel/{} exists", folders.path.string(), name),
-                hint_for(folders, hints::put_back(folders.path)));
+                folders.suited(hints::put_back(folders.path)));
         }
     }
     return {};
 }
 
-Result<void> check_inner_folders(Folders& folders) {
+std::unexpected<Error> ledger_is_missing(const DataFolder& folders) {
+    const auto& folder = folders.path;
+    // Detect a container that mounts output.txt alone. That works for `tail`, but we also need `.anel`.
+    if (folders.data.is_mount(output_name)) {
+        return unusable(
+            std::format("{} is a separate mount, and a reader needs the ledger too", (folder / output_name).string()),
+            std::format("mount the whole folder {} instead", folder.string()));
+    }
+    ANEL_TRY(check_no_remains(folders));
+    const auto cause = std::format("there is no ledger in {}", folder.string());
+    if (folder == ".") return unusable(cause, "specify the data folder");
+    const bool has_text = folders.data.size_of(output_name) > 0 || !check_no_rotated_files(folders);
+    return unusable(cause,
+                    has_text ? hints::adopt(folder, "if its .anel was moved, move it back; otherwise ") : Hint{});
+}
+
+Result<void> check_inner_folders(DataFolder& folders) {
     // Another node may have created these folders, and then the ledger, since we last looked.
-    ANEL_TRY(open_inner_folders(folders));
+    if (!folders.journal.valid() || !folders.checkpoint.valid()) ANEL_TRY(folders.reload());
     for (const auto& [folder, name] : {std::pair{&folders.journal, "journal"}, {&folders.checkpoint, "checkpoint"}}) {
         if (!folder->valid()) {
             const auto path = folders.path / ledger_folder / name;
             return ledger_damaged(
                 std::format("{} is missing", path.string()),
                 std::format("run mkdir {} if the folder was empty and a copy tool skipped it. If it was not empty: {}",
-                            path.string(), hint_for(folders, hints::put_back(folders.path)).text));
+                            path.string(), folders.suited(hints::put_back(folders.path)).text));
         }
     }
     return {};
 }
 
-Result<void> check_start(const Folders& folders, const LedgerFile& file, const std::optional<CheckpointMark>& mark,
+Result<void> check_start(const DataFolder& folders, const LedgerFile& file, const std::optional<CheckpointMark>& mark,
                          const OutputReader& output) {
-    ANEL_TRY(check_not_closed(folders));
     ANEL_TRY(check_files(folders, file, output));
     return check_output(folders, file.identity(), mark, output);
+}
+
+bool is_rotated_name(const std::string& name) {
+    const auto number = rotated_number(name);
+    return number && (name == rotated_name(*number) || name == archive_name(*number));
 }
 
 Result<void> check_no_rotated_files(const Folders& folders) {
     auto names = ANEL_TRY(folders.data.names());
     for (const auto& name : names) {
-        const auto number = rotated_number(name);
-        if (!number || (name != rotated_name(*number) && name != archive_name(*number))) continue;
+        if (!is_rotated_name(name)) continue;
         return unusable(std::format("{} is a rotated file of an earlier ledger", (folders.path / name).string()),
                         std::format("if its .anel was moved, move it back. Otherwise, move all such files to another "
                                     "folder, or rebuild the ledger with anel repair --adopt {}",
@@ -130,24 +148,13 @@ Result<void> check_no_rotated_files(const Folders& folders) {
     return {};
 }
 
-Result<bool> is_replica(const Folders& folders) { return has_marker(folders, Marker::replica); }
-
-Result<void> check_is_no_replica(const Folders& folders) {
-    if (!ANEL_TRY(is_replica(folders))) return {};
-    ANEL_TRY(check_not_closed(folders));
-    return unusable(
-        std::format("{} belongs to a ring on several machines", folders.path.string()),
-        "set ANEL_LEDGER. For a standalone ring, make a copy with anel backup, and run anel repair --adopt on the "
-        "copy");
-}
-
-std::unexpected<Error> output_is_missing(const Folders& folders) {
+std::unexpected<Error> output_is_missing(const DataFolder& folders) {
     auto hint = adopt_other_output(folders);
     hint.text +=
         std::format("; to start over, delete the hidden .anel folder too: anel reset {}", folders.path.string());
     return modified_externally(
         std::format("{} is missing, but its ledger still exists", (folders.path / output_name).string()),
-        hint_for(folders, std::move(hint)));
+        folders.suited(std::move(hint)));
 }
 
 }  // namespace anel

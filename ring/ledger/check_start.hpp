@@ -4,6 +4,7 @@
 // All functions can fail with `io_failed`.
 #pragma once
 
+#include "ring/ledger/data_folder.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
 #include "ring/ledger/journal/segment.hpp"
 #include "ring/ledger/ledger_file.hpp"
@@ -13,14 +14,16 @@ namespace anel {
 
 /// Fails with `ledger_damaged` if a folder without `.anel/ledger` contains other parts of a ledger.
 /// Also fails like LedgerFile::open().
-Result<void> check_no_remains(const Folders& folders);
+Result<void> check_no_remains(const DataFolder& folders);
+/// Explains why a folder has no ledger. The code is `folder_unusable`, or that of check_no_remains().
+[[nodiscard]] std::unexpected<Error> ledger_is_missing(const DataFolder& folders);
 
 /// Fails with `ledger_damaged` if the journal or checkpoint folder is missing.
-Result<void> check_inner_folders(Folders& folders);
+Result<void> check_inner_folders(DataFolder& folders);
 
 /// Fails with `modified_externally` if `.anel/ledger` or output.txt is a copy rather than the original file.
 /// Fails with `ledger_damaged` if the manifest has lost its newest entries.
-Result<void> check_files(const Folders& folders, const LedgerFile& file, const OutputReader& output);
+Result<void> check_files(const DataFolder& folders, const LedgerFile& file, const OutputReader& output);
 
 /// Fails with `ledger_damaged` if the newest segment of a live folder is a backup's partial copy. Recovery would
 /// otherwise mistake the text of all later rounds for the remains of a power cut.
@@ -30,20 +33,16 @@ Result<void> check_not_from_backup(const Folders& folders, const Segment& newest
 [[nodiscard]] const FileIdentity& output_of(const LedgerIdentity& identity, const OutputFile& file);
 
 /// Checks that the files are the originals, and that output.txt was neither truncated nor modified near its end. Fails
-/// with `modified_externally` or `ledger_damaged`, or with `folder_unusable` if the ledger was migrated.
+/// with `modified_externally` or `ledger_damaged`.
 /// @param mark  the newest checkpoint. Read it before opening `output`, because a running ring may start a new file and
 /// checkpoint it in the meantime.
-Result<void> check_start(const Folders& folders, const LedgerFile& file, const std::optional<CheckpointMark>& mark,
+Result<void> check_start(const DataFolder& folders, const LedgerFile& file, const std::optional<CheckpointMark>& mark,
                          const OutputReader& output);
 
-/// Whether the folder is a replica (see store/replication). A backup of a replica does not count as one.
-Result<bool> is_replica(const Folders& folders);
-/// Fails with `folder_unusable` if the folder is a replica. A standalone node would write rounds that conflict with
-/// those in the replicated log.
-Result<void> check_is_no_replica(const Folders& folders);
+[[nodiscard]] std::unexpected<Error> output_is_missing(const DataFolder& folders);
 
-[[nodiscard]] std::unexpected<Error> output_is_missing(const Folders& folders);
-
+/// Whether Anel would give this name to a rotated file or an archive.
+[[nodiscard]] bool is_rotated_name(const std::string& name);
 /// Checks that no rotated files remain from an earlier ledger, because the new ledger will need their names.
 /// Fails with `folder_unusable` if there is one.
 Result<void> check_no_rotated_files(const Folders& folders);

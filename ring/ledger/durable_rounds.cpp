@@ -4,7 +4,6 @@
 #include <format>
 
 #include "common/files/data_folder/errors.hpp"
-#include "ring/ledger/check_start.hpp"
 #include "ring/ledger/output/text_state.hpp"
 
 namespace anel {
@@ -55,7 +54,7 @@ Result<std::optional<std::uint64_t>> DurableRounds::text_end() {
 }
 
 Result<bool> DurableRounds::may_be_behind() {
-    if (ANEL_TRY(is_replica(opened_.folders))) return true;
+    if (opened_.folders.is_replicated()) return true;
     return newest_ && newest_->sealed() && ANEL_TRY(newest_->count_records()) > newest_->decided();
 }
 
@@ -115,7 +114,7 @@ Result<std::uint64_t> DurableRounds::readable_slots(Evidence evidence) {
     const std::uint64_t known = std::max(segment.durable(), std::max(last_.round.value, base) - base);
     const bool needs_records = evidence == Evidence::records || segment.from_earlier_boot();
     if (!needs_records && segment.decided() <= known) return known;
-    const bool takes_all = read_level_ == ReadLevel::decided || ANEL_TRY(is_replica(opened_.folders));
+    const bool takes_all = read_level_ == ReadLevel::decided || opened_.folders.is_replicated();
     if (!takes_all && !needs_records) return known;
     return takes_all ? segment.count_kept(known) : segment.count_durable(known);
 }

@@ -31,7 +31,7 @@ OutputFill fill_at(const Segment& segment, const Position& position) {
 
 }  // namespace
 
-FileLedger::FileLedger(Folders folders, LedgerFile file, OutputWriter output, const BootId& boot,
+FileLedger::FileLedger(DataFolder folders, LedgerFile file, OutputWriter output, const BootId& boot,
                        const OutputRotation& rotation)
     : folders_{std::move(folders)},
       file_{std::move(file)},

@@ -79,8 +79,7 @@ struct LedgerOptions {
     WarningCallback warn;  ///< may be called on any thread
 
     // For tests.
-    std::optional<long> file_system;  ///< overrides the type that statfs reports
-    std::optional<BootId> boot;       ///< overrides the machine's boot id
+    std::optional<BootId> boot;  ///< overrides the machine's boot id
 };
 
 /// All functions can fail like those of Ledger, but never with `cancelled` or `unreachable`.
@@ -93,7 +92,7 @@ public:
     /// `folder_unusable`, `modified_externally` or `ledger_damaged`.
     static Result<std::unique_ptr<FileLedger>> open(const LedgerOptions& options);
     /// Creates a ledger without opening it. The caller must hold the folder lock.
-    static Result<void> make(Folders& folders, const LedgerOptions& options);
+    static Result<void> make(DataFolder& folders, const LedgerOptions& options);
 
     /// Frees the space of the journal files that are only kept for reuse.
     static void remove_spares(const Folders& folders) { limit_spares(folders, 0); }
@@ -136,7 +135,7 @@ public:
     Result<bool> ends_with_empty_segment();
     /// Like sync(), but blocks until the round is durable.
     Result<void> make_durable(SegmentNumber segment, Round round) { return sync_->wait_durable(segment, round); }
-    [[nodiscard]] const Folders& folders() const { return folders_; }
+    [[nodiscard]] const DataFolder& folders() const { return folders_; }
     [[nodiscard]] const Manifest& manifest() const { return output_.manifest(); }
     [[nodiscard]] OutputFormat format() const { return file_.identity().format; }
     /// The rotation policy, initially read from the stored settings. Replicas have none. Both accessors are
@@ -166,7 +165,7 @@ private:
         /// The number of records in the previous segment that will be kept no matter which node starts the next epoch.
         std::uint64_t agreed_slots = 0;
     };
-    FileLedger(Folders folders, LedgerFile file, OutputWriter output, const BootId& boot,
+    FileLedger(DataFolder folders, LedgerFile file, OutputWriter output, const BootId& boot,
                const OutputRotation& rotation);
     Result<void> start(const LedgerOptions& options);
 
@@ -227,7 +226,7 @@ private:
     /// with `modified_externally` or `epoch_must_end`.
     Result<void> check_names(const Segment& segment, std::uint64_t bytes) const;
 
-    Folders folders_;
+    DataFolder folders_;
     LedgerFile file_;
     OutputWriter output_;
     BootId boot_;

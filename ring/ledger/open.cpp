@@ -2,14 +2,12 @@
 #include <format>
 
 #include "common/files/data_folder/errors.hpp"
-#include "common/files/data_folder/folder_lock.hpp"
 #include "common/files/data_folder/folders.hpp"
 #include "common/files/users/permissions.hpp"
 #include "common/text/plural.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/file_ledger.hpp"
 #include "ring/ledger/last_block.hpp"
-#include "ring/ledger/markers.hpp"
 
 namespace anel {
 namespace {
@@ -47,13 +45,13 @@ Result<void> close_inner_folder(const Folders& folders) {
                     "run chmod o-rwx on it as its owner");
 }
 
-Result<LedgerFile> open_or_make_ledger(Folders& folders, const LedgerOptions& options) {
-    const bool inner = ANEL_TRY(open_inner_folders(folders));
-    auto file = inner ? ANEL_TRY(LedgerFile::open(folders, true)) : std::nullopt;
+Result<LedgerFile> open_or_make_ledger(DataFolder& folders, const LedgerOptions& options) {
+    auto file = folders.has_ledger() ? ANEL_TRY(LedgerFile::open(folders, true)) : std::nullopt;
     if (file) {
         ANEL_TRY(try_file_system(folders));
     } else {
         ANEL_TRY(FileLedger::make(folders, options));
+        ANEL_TRY(folders.reload());
         file = ANEL_TRY(LedgerFile::open(folders, true));
     }
     if (!file) return modified_externally(".anel/ledger was removed while it was being opened");
@@ -61,7 +59,7 @@ Result<LedgerFile> open_or_make_ledger(Folders& folders, const LedgerOptions& op
 }
 
 /// Like check_start(), but first restores the block that a failed write may have destroyed.
-Result<void> restore_and_check(const Folders& folders, const LedgerFile& file, std::optional<CheckpointMark> mark,
+Result<void> restore_and_check(const DataFolder& folders, const LedgerFile& file, std::optional<CheckpointMark> mark,
                                OutputWriter& output) {
     ANEL_TRY(check_files(folders, file, output));
     LastBlock block{folders, output, mark};
@@ -82,18 +80,16 @@ Error as_of_folder(const Folders& folders, Error error) {
 
 }  // namespace
 
-Result<void> FileLedger::make(Folders& folders, const LedgerOptions& options) {
+Result<void> FileLedger::make(DataFolder& folders, const LedgerOptions& options) {
     LedgerIdentity identity{.id = {}, .format = options.format, .output = {}, .file = {}};
     ANEL_TRY(check_no_remains(folders));
     auto checked =
         check_no_rotated_files(folders).and_then([&] { return inspect_output(folders, options.adopt, identity); });
     if (!checked) {
         // Another node may have created the ledger and written text since we checked.
-        auto opened = open_inner_folders(folders);
-        auto file = opened && *opened ? LedgerFile::open(folders, true) : std::optional<LedgerFile>{};
-        return file && *file ? Result<void>{} : checked;
+        return folders.reload() && folders.has_ledger() ? Result<void>{} : checked;
     }
-    ANEL_TRY(make_inner_folders(folders));
+    ANEL_TRY(folders.make_ledger_folders());
     ANEL_TRY(close_inner_folder(folders));
     ANEL_TRY(try_file_system(folders));
     ANEL_TRY(OutputWriter::create(folders));
@@ -101,20 +97,19 @@ Result<void> FileLedger::make(Folders& folders, const LedgerOptions& options) {
     identity.output = output.identity();
     identity.id = options.replica_of ? *options.replica_of : LedgerId{env().random()};
     ANEL_TRY(seed_settings(folders, options.settings));
+    if (options.replica_of) ANEL_TRY(folders.join_log());
     ANEL_TRY(LedgerFile::create(folders, identity));
     return {};
 }
 
 Result<std::unique_ptr<FileLedger>> FileLedger::open(const LedgerOptions& options) {
-    auto folders = ANEL_TRY(open_data_folder(options.folder, options.file_system));
-    ANEL_TRY(share_folder_lock(folders.data, folders));
-    // Check this first, so that we never create a ledger in a partly restored or migrated folder.
-    ANEL_TRY(check_not_closed(folders));
+    const auto intent = options.replica_of ? Intent::replicate : Intent::run;
+    auto folders = ANEL_TRY(DataFolder::open(options.folder, intent));
     const auto explained = [&](Error error) { return as_of_folder(folders, std::move(error)); };
     auto file = ANEL_TRY(open_or_make_ledger(folders, options).transform_error(explained));
     ANEL_TRY(share_folder_lock(file.handle(), folders));
     ANEL_TRY(check_inner_folders(folders));
-    if (!options.replica_of) ANEL_TRY(check_is_no_replica(folders));
+    ANEL_TRY(folders.allows(intent));  // another node may have created a replica meanwhile
     ANEL_TRY(void_unfinished_ledger(folders));
     // The node that created these directory entries may have died before syncing them.
     ANEL_TRY(folders.data.sync());

@@ -7,7 +7,7 @@
 namespace anel {
 
 struct OpenedLedger {
-    Folders folders;
+    DataFolder folders;
     LedgerFile file;
     std::optional<CheckpointMark> mark;  ///< the newest checkpoint, read before the output was opened
     OutputReader output;
@@ -15,9 +15,6 @@ struct OpenedLedger {
     bool is_remote = false;  ///< the ring may run on another host or VM, so reopen files to see changes
     [[nodiscard]] LedgerView view() const { return {folders, file, boot}; }
 };
-
-/// Whether the folder has output from which a ledger could be rebuilt.
-[[nodiscard]] bool has_text(const Folders& folders);
 
 /// A data folder, and the manifest that it had earlier. A thread that opens the ledger again and again keeps one of
 /// these, and then reads only the newer entries.
@@ -35,9 +32,11 @@ enum class MissingOutput {
     allow,  ///< a missing output.txt counts as empty
 };
 
-/// Fails with `folder_unusable` if there is no ledger, and with `ledger_damaged` or `modified_externally` if it is
-/// incomplete.
-/// Also fails with `io_failed`, or with `unsupported` for another format version.
+/// Fails with `folder_unusable` if there is no ledger, with `ledger_damaged` or `modified_externally` if it is
+/// incomplete, or with `io_failed`.
+Result<OpenedLedger> open_ledger(DataFolder folders, MissingOutput missing = MissingOutput::refuse,
+                                 const Manifest& known = {});
+/// Calls DataFolder::open() with Intent::read, and then open_ledger(). Fails like those.
 Result<OpenedLedger> open_to_read(const KnownLedger& ledger, MissingOutput missing = MissingOutput::refuse);
 
 }  // namespace anel

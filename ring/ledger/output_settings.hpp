@@ -7,6 +7,7 @@
 #include "common/files/data_folder/folders.hpp"
 #include "common/protocol/format.hpp"
 #include "ring/core/output_rotation.hpp"
+#include "ring/ledger/marker.hpp"
 
 namespace anel {
 
@@ -59,5 +60,8 @@ Result<void> replace_settings(const Folders& folders, const OutputSettings& sett
 
 /// Fails like seed_settings().
 Result<void> copy_settings(const Folders& from, const Folders& to);
+
+/// Exists while a replica has not shared a new rotation policy with the other machines (shared_rotation.hpp).
+[[nodiscard]] inline Marker unshared_rotation(const Folders& folders) { return {folders.anel, "new-rotation"}; }
 
 }  // namespace anel

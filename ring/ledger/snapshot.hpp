@@ -11,7 +11,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <span>
 #include <vector>
 
 #include "ring/ledger/index/text_sums.hpp"
@@ -37,15 +36,6 @@ struct JournalVisitor {
     std::function<Result<Record>(const Segment&, const Position& before, const Error& damage)> damaged{};
 };
 
-/// A file of the journal, as a copy of the snapshot must have it.
-struct JournalFile {
-    std::string name;
-    File file;
-    std::uint64_t bytes = 0;  ///< the end of the snapshot's last record in it
-    Bytes counters;           ///< the first page
-    Bytes header;             ///< never changes, so two files with the same header begin with the same records
-};
-
 class LedgerSnapshot {
 public:
     /// Takes a snapshot of all decided rounds, and starts over if the ring trims the journal or rotates the output
@@ -63,7 +53,7 @@ public:
     void keep_rounds_up_to(Round last);
 
     [[nodiscard]] const LedgerView& view() const { return view_; }
-    [[nodiscard]] const Folders& folders() const { return view_.folders; }
+    [[nodiscard]] const DataFolder& folders() const { return view_.folders; }
     [[nodiscard]] OutputReader& output() const { return *output_; }
     /// All zeros if there is no checkpoint yet.
     [[nodiscard]] const CheckpointMark& mark() const { return mark_; }
@@ -104,16 +94,9 @@ public:
     /// Lets the ring reuse the journal's files. Afterwards, the snapshot has only what precedes journal_begin().
     void close_journal();
 
-    // --- Files. Those that write can also fail with `disk_full` or `sync_failed` -------------------
-    Result<std::vector<JournalFile>> journal_files() const;
-    /// @param earlier_gaps  checksums to add, of text that the copy still has but this ledger has deleted
-    Result<void> copy_checkpoint(const Folders& to, std::span<const TextSum> earlier_gaps = {}) const;
-    /// Copies the manifest and the indexes. Call this before copying the text. Retention deletes an output file before
-    /// its index, so every copied file then has an index.
-    /// Also fails like make_folder().
-    Result<void> copy_indexes(const Folders& to) const;
-    /// Copies `.anel/ledger`, which must come last.
-    Result<void> copy_ledger_file(const Folders& to) const;
+    // The files that the snapshot holds open, because the ring may delete them before a copy is made.
+    [[nodiscard]] const File& checkpoint_file() const { return checkpoint_; }
+    [[nodiscard]] const File& newest_index() const { return newest_index_; }
 
 private:
     static Result<LedgerSnapshot> try_to_take(const LedgerView& view, OutputReader& output);
@@ -133,7 +116,7 @@ private:
     std::vector<std::unique_ptr<Segment>> segments_;
     Result<std::uint64_t> newest_slots_ = 0;
     Position journal_begin_;
-    File newest_index_;  ///< the index of output.txt, which retention may delete before it is copied
+    File newest_index_;  ///< the index of output.txt
     mutable IndexLookup index_;
     mutable std::vector<IndexEntry> entries_;      ///< of the journal's rounds, as far as they are intact
     mutable std::optional<Result<void>> loading_;  ///< how the reading of `entries_` has ended

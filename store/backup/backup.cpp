@@ -5,10 +5,8 @@
 #include <initializer_list>
 
 #include "common/files/data_folder/errors.hpp"
-#include "common/files/data_folder/folder_lock.hpp"
 #include "common/files/io/durable_file.hpp"
 #include "common/files/users/privilege.hpp"
-#include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/removals.hpp"
 #include "store/backup/backup_steps.hpp"
 #include "store/backup/claim.hpp"
@@ -90,13 +88,7 @@ Result<BackupReport> report_on(const LedgerSnapshot& source, VerifyReport check)
 }
 
 Result<OpenedLedger> open_source(const std::filesystem::path& folder) {
-    auto source = open_to_read(folder);
-    if (const auto now = ANEL_TRY(open_folder_to_read(folder)); ANEL_TRY(has_marker(now, Marker::unfinished))) {
-        return unusable(
-            std::format("nothing was backed up, because a backup, restore or migration has not finished filling {}",
-                        folder.string()),
-            "wait for that command, or run it again");
-    }
+    auto source = open_ledger(ANEL_TRY(DataFolder::open(folder, Intent::back_up)));
     // A restore that has finished just now has replaced the ledger that we opened.
     if (source && !source->file.check_name(source->folders))
         return failure(ErrorCode::try_again, std::format("the ledger in {} was replaced", folder.string()),
@@ -132,24 +124,19 @@ Result<void> check_intact(const BackupReport& report, const std::filesystem::pat
                     target.string(), new_target_hint));
 }
 
-Result<void> put_verified_marker(const Folders& backup) {
-    ANEL_TRY(create_file(backup.anel, verified_marker, {.kind = verified_marker}, {}));
-    return {};
-}
-
 Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std::filesystem::path& target,
                                  BackupKind kind, const Progress& progress) {
     // A migration copies from its first target, which is still marked as unfinished.
     auto opened = ANEL_TRY(kind == BackupKind::incremental ? open_source(folder) : open_to_read(folder));
     const auto source = ANEL_TRY(snapshot_for(kind, std::move(opened)));
     ANEL_TRY(check_source_contents(source));
-    auto to = ANEL_TRY(open_folder_to_read(target));
-    ANEL_TRY(make_inner_folders(to));
-    ANEL_TRY(source.copy_checkpoint(to));
-    const auto journal = ANEL_TRY(source.journal_files());
+    auto to = ANEL_TRY(DataFolder::open(target, Intent::enter));
+    ANEL_TRY(to.make_ledger_folders());
+    ANEL_TRY(copy_checkpoint(source, to));
+    const auto journal = ANEL_TRY(journal_files(source));
     for (const auto& file : journal) ANEL_TRY(copy_journal_file(file, to));
     progress("copying", 0, ANEL_TRY(source.end()).output_end);
-    ANEL_TRY(source.copy_indexes(to));
+    ANEL_TRY(copy_indexes(source, to));
     ANEL_TRY(copy_output(source, 1, to, progress));
     ANEL_TRY(copy_gap(source, to));
     ANEL_TRY(complete_output(source, to));
@@ -158,7 +145,7 @@ Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std:
     auto report = ANEL_TRY(report_on(source, std::move(check)));
     if (kind == BackupKind::one_time) return report;
     ANEL_TRY(check_intact(report, folder, target));
-    ANEL_TRY(put_verified_marker(to));
+    ANEL_TRY(Marker(to.anel, verified_marker).put());
     return report;
 }
 
@@ -169,9 +156,9 @@ BackupContents contents_for(const BackupReport& report) {
     return contents;
 }
 
-Result<Folders> open_target(const Folders& original, const std::filesystem::path& target) {
+Result<DataFolder> open_target(const Folders& original, const std::filesystem::path& target) {
     ANEL_TRY(create_target(target, original.data.permissions_of(".") | S_IRWXU));
-    return open_folder_to_read(target);
+    return DataFolder::open(target, Intent::enter);
 }
 
 void restrict_target(const Folders& original, const Folders& target) {
@@ -181,10 +168,9 @@ void restrict_target(const Folders& original, const Folders& target) {
     if ((target.data.permissions_of(".") & ~allowed) != 0) restrict_umask_to(original.path);
 }
 
-Result<bool> release_if_complete(const Folders& target) {
+Result<bool> release_if_complete(const DataFolder& target) {
     if (!ANEL_TRY(is_committed(target, ledger_folder))) return false;
-    if (ANEL_TRY(marker_has_text(target, Marker::unfinished, unfinished_backup)))
-        ANEL_TRY(remove_marker(target, Marker::unfinished));
+    if (ANEL_TRY(target.is_filled_by(Filler::backup))) ANEL_TRY(target.finish_filling());
     return true;
 }
 
@@ -192,7 +178,7 @@ Result<BackupReport> create_backup(const Folders& original, const std::filesyste
                                    const Progress& progress, const std::function<void()>& claimed) {
     const auto to = ANEL_TRY(open_target(original, target));
     ANEL_TRY(release_if_complete(to));
-    auto marker = ANEL_TRY(claim_target(to, unfinished_backup));
+    auto marker = ANEL_TRY(claim_target(to, Filler::backup));
     // A network share cannot delete the marker while it is open, so hold the folder's lock in its place.
     ANEL_TRY(take_exclusive_folder_lock(to.data, to));
     marker = {};
@@ -200,16 +186,14 @@ Result<BackupReport> create_backup(const Folders& original, const std::filesyste
     claimed();
     auto report =
         copy_ledger(original.path, target, kind, progress).and_then([&](BackupReport copied) -> Result<BackupReport> {
-            auto folders = ANEL_TRY(open_folder_to_read(target));
-            ANEL_TRY(open_inner_folders(folders));
+            const auto folders = ANEL_TRY(DataFolder::open(target, Intent::inspect));
             ANEL_TRY(fill_empty_folders(folders));
             ANEL_TRY(write_contents(folders, folders.data, contents_for(copied)));
             narrow_permissions(original, folders);
             return copied;
         });
-    if (report) ANEL_TRY(remove_marker(to, Marker::unfinished));
-    else if (!release_if_complete(to).value_or(true) && clear_target(to))
-        static_cast<void>(remove_marker(to, Marker::unfinished));
+    if (report) ANEL_TRY(to.finish_filling());
+    else if (!release_if_complete(to).value_or(true) && clear_target(to)) static_cast<void>(to.finish_filling());
     return report;
 }
 

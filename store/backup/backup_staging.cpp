@@ -24,7 +24,7 @@ namespace {
 
 class Staging {
 public:
-    Staging(const LedgerSnapshot& source, const LedgerSnapshot& old, Folders to, const Progress& progress)
+    Staging(const LedgerSnapshot& source, const LedgerSnapshot& old, DataFolder to, const Progress& progress)
         : source_{source}, old_{old}, to_{std::move(to)}, progress_{progress} {
         const auto files = source.manifest();
         const auto added = std::ranges::upper_bound(files, old_file_.number, {}, &OutputFile::number);
@@ -151,8 +151,8 @@ private:
     /// Appends new records to the old backup's segments where possible. If the output has rotated, copies the segments
     /// instead, because the old backup must not gain rounds until its output has been rotated too.
     Result<void> stage_journal() {
-        const auto old_files = is_rotated() ? std::vector<JournalFile>{} : ANEL_TRY(old_.journal_files());
-        const auto files = ANEL_TRY(source_.journal_files());
+        const auto old_files = is_rotated() ? std::vector<JournalFile>{} : ANEL_TRY(journal_files(old_));
+        const auto files = ANEL_TRY(journal_files(source_));
         for (const auto& file : files) {
             if (std::ranges::find(old_files, file.header, &JournalFile::header) == old_files.end()) {
                 ANEL_TRY(copy_journal_file(file, to_));
@@ -172,7 +172,7 @@ private:
         std::erase_if(forgotten, [&](const TextSum& gap) {
             return gap.bytes.end > (mark.gaps.empty() ? mark.output_end : mark.gaps.front().bytes.begin);
         });
-        return source_.copy_checkpoint(to_, forgotten);
+        return copy_checkpoint(source_, to_, forgotten);
     }
 
     /// Links the clients' keys that have not changed, because writing a key takes two syncs.
@@ -225,7 +225,7 @@ private:
     const Folders& from_ = source_.folders();
     const OutputReader& output_ = source_.output();
     const Folders& backup_ = old_.folders();
-    Folders to_;
+    DataFolder to_;
     const Progress& progress_;
     OutputFile old_file_ = old_.output().newest();
     Manifest manifest_ = old_.output().manifest();  ///< lists the backup's existing files, followed by the new files

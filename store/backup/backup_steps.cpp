@@ -46,6 +46,24 @@ Result<void> copy_journal_file(const JournalFile& file, const Folders& to) {
     return copy_bytes(file.file.reader(), file.bytes, file.counters, to.journal, file.name, permissions);
 }
 
+Result<void> copy_checkpoint(const LedgerSnapshot& source, const Folders& to, std::span<const TextSum> earlier_gaps) {
+    if (!source.has_checkpoint()) return {};
+    const auto& file = source.checkpoint_file();
+    const auto id = source.view().id();
+    auto extended = earlier_gaps.empty() ? std::nullopt : ANEL_TRY(read_checkpoint(file, id, source.mark().round));
+    if (!extended) return copy_whole(file, to.checkpoint, std::to_string(source.mark().round.value));
+    extended->mark.gaps.insert(extended->mark.gaps.begin(), earlier_gaps.begin(), earlier_gaps.end());
+    return write_checkpoint(to, id, *extended);
+}
+
+Result<void> copy_indexes(const LedgerSnapshot& source, const Folders& to) {
+    auto files = source.manifest();
+    ANEL_TRY(write_manifest(to.anel, files));
+    // If the newest file has not been renamed to output.txt yet, we hold the index of the file before it.
+    if (files.back().number > source.output().newest().number) files.pop_back();
+    return copy_index(source.folders(), to, files, source.newest_index());
+}
+
 Result<void> copy_output(const LedgerSnapshot& source, std::uint64_t first, const Folders& to,
                          const Progress& progress) {
     const auto& output = source.output();
@@ -96,10 +114,13 @@ Result<void> complete_output(const LedgerSnapshot& source, const Folders& to) {
     return copy.finish();
 }
 
-Result<void> copy_rest(const LedgerSnapshot& source, const Folders& to) {
+Result<void> copy_rest(const LedgerSnapshot& source, const DataFolder& to) {
     const auto end = ANEL_TRY(source.end());
     ANEL_TRY(copy_side_files(source.folders(), to, CopyPurpose::backup, end.sequence));
-    return source.copy_ledger_file(to);
+    const auto& file = source.view().file.handle();
+    const auto permissions = ANEL_TRY(file.status()).permissions();
+    const Bytes counters = counter_page({{LedgerFile::named_segment_counter, source.newest_segment().value}});
+    return copy_bytes(file.reader(), 2 * MappedPage::bytes, counters, to.anel, "ledger", permissions);
 }
 
 }  // namespace anel

@@ -4,8 +4,9 @@
 #include <functional>
 
 #include "common/base/progress.hpp"
-#include "ring/ledger/snapshot.hpp"
+#include "ring/ledger/marker.hpp"
 #include "store/backup/backup.hpp"
+#include "store/repair/backup_commit.hpp"
 #include "store/verify/backup_contents.hpp"
 
 namespace anel {
@@ -13,6 +14,12 @@ namespace anel {
 // The steps that full and incremental backups share. Each copies a part of a snapshot to the ledger in `to`.
 
 Result<void> copy_journal_file(const JournalFile& file, const Folders& to);
+/// @param earlier_gaps  checksums to add, of text that the copy still has but the source has deleted
+Result<void> copy_checkpoint(const LedgerSnapshot& source, const Folders& to,
+                             std::span<const TextSum> earlier_gaps = {});
+/// Copies the manifest and the indexes. Call this before copying the text. Retention deletes an output file before its
+/// index, so every copied file then has an index.
+Result<void> copy_indexes(const LedgerSnapshot& source, const Folders& to);
 
 /// Copies the output from file `first` up to the last round, skipping deleted files.
 Result<void> copy_output(const LedgerSnapshot& source, std::uint64_t first, const Folders& to,
@@ -22,7 +29,7 @@ Result<void> copy_output(const LedgerSnapshot& source, std::uint64_t first, cons
 Result<void> complete_output(const LedgerSnapshot& source, const Folders& to);
 
 /// Copies settings, keys and named readers, and then `.anel/ledger`.
-Result<void> copy_rest(const LedgerSnapshot& source, const Folders& to);
+Result<void> copy_rest(const LedgerSnapshot& source, const DataFolder& to);
 
 /// Opens the ledger to back up. Fails with `folder_unusable` if a restore or migration is still filling the folder,
 /// because its keys or readers may not have arrived yet.
@@ -47,15 +54,14 @@ Result<BackupReport> copy_ledger(const std::filesystem::path& folder, const std:
 Result<void> check_intact(const BackupReport& report, const std::filesystem::path& folder,
                           const std::filesystem::path& target);
 inline constexpr const char* new_target_hint = "keep this backup, and back up into a new folder";
-Result<void> put_verified_marker(const Folders& backup);
 
 /// Opens the folder for a copy of `original`, and creates it if necessary.
-Result<Folders> open_target(const Folders& original, const std::filesystem::path& target);
+Result<DataFolder> open_target(const Folders& original, const std::filesystem::path& target);
 /// Makes sure that nobody can read the files in a claimed target who cannot read the original's.
 void restrict_target(const Folders& original, const Folders& target);
 
 /// Returns whether the target is a complete backup. If so, removes the claim that an interrupted create_backup() has left.
-Result<bool> release_if_complete(const Folders& target);
+Result<bool> release_if_complete(const DataFolder& target);
 /// Claims the target, fills it with copy_ledger(), and marks it as a complete backup. After a failure, the target is
 /// emptied.
 /// @param claimed  is called before the copy begins

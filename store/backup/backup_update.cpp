@@ -9,9 +9,7 @@
 #include "common/files/io/durable_file.hpp"
 #include "common/files/io/file_lock.hpp"
 #include "common/files/users/privilege.hpp"
-#include "ring/ledger/check_start.hpp"
 #include "ring/ledger/last_backup.hpp"
-#include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/output_writer.hpp"
 #include "store/backup/backup_steps.hpp"
 #include "store/read/folder_reader.hpp"
@@ -66,7 +64,7 @@ Result<std::optional<IndexEntry>> entry_of_source(const LedgerSnapshot& source, 
 /// their histories match.
 Result<bool> is_lagging_replica(const Side& source, const Side& old) {
     const auto& end = source.end;
-    if (end.round > old.end.round || !ANEL_TRY(is_bound_to_log(source.snapshot.folders()))) return false;
+    if (end.round > old.end.round || source.snapshot.folders().kind() != FolderKind::replica) return false;
     const auto ours = end.round.value == 0 ? std::nullopt : ANEL_TRY(old.snapshot.first_intact(end.round, end.round));
     return !ours || ours->hash == end.hash;
 }
@@ -117,7 +115,7 @@ Result<void> check_continues(const Side& source, const Side& old) {
 
 Result<void> commit(const fs::path& target, const BackupReport& report, const Healed& healed) {
     const auto staged = ANEL_TRY(open_staged_ledger(target));
-    if (healed.is_verified) ANEL_TRY(put_verified_marker(staged));
+    if (healed.is_verified) ANEL_TRY(Marker(staged.anel, verified_marker).put());
     auto contents = contents_for(report);
     contents.text = healed.text;
     // Keep the series id only if the backup is intact. Off-site snapshots expire within each series, so a new id
@@ -192,8 +190,7 @@ Result<BackupReport> update(const fs::path& folder, const Folders& target, const
 
 /// A missing output.txt is created empty, and later repaired like any truncated file.
 Result<void> create_missing_output(const fs::path& target) {
-    auto folders = ANEL_TRY(open_folder_to_read(target));
-    ANEL_TRY(open_inner_folders(folders));
+    const auto folders = ANEL_TRY(DataFolder::open(target, Intent::inspect));
     return ANEL_TRY(folders.data.has(output_name)) ? Result<void>{} : OutputWriter::create(folders);
 }
 
@@ -204,8 +201,9 @@ Result<BackupReport> update_backup(const fs::path& folder, const fs::path& targe
     const auto source = ANEL_TRY(open_source(folder)).folders;  // check the source before creating the target
     ANEL_TRY(add_target_folder(target));
     auto folders = ANEL_TRY(open_target(source, target));
+    if (folders.kind() == FolderKind::earlier) return folders.refusal(Intent::back_up);
     ANEL_TRY(check_folder_version(folders));
-    if (ANEL_TRY(folders.data.lock(LockKind::exclusive)) == Lock::busy) {  // see folder_lock.hpp
+    if (ANEL_TRY(folders.data.lock(LockKind::exclusive)) == Lock::busy) {
         auto busy = unusable(std::format("{} is in use by another backup, a node or a repair", target.string()),
                              "try again when that has finished, or specify another folder");
         busy.error().error_number = EWOULDBLOCK;
@@ -242,12 +240,12 @@ Result<bool> has_same_journal(const LedgerSnapshot& source, const LedgerSnapshot
            old.newest_segment() == source.newest_segment() && old.output().newest() == source.manifest().back();
 }
 
-Result<bool> has_same_side_files(const Folders& from, const Folders& backup, const BackupContents& contents) {
+Result<bool> has_same_side_files(const DataFolder& from, const Folders& backup, const BackupContents& contents) {
     if (ANEL_TRY(list_side_files(backup)) != contents.side_files) return false;
     auto wanted = ANEL_TRY(list_side_files(from));
     const bool is_of_replica = ANEL_TRY(may_be_of_replica(from));
     // A replica's named readers are not backed up.
-    if (ANEL_TRY(is_replica(from)))
+    if (from.is_replicated())
         std::erase_if(wanted, [](const auto& file) { return file.first.starts_with(readers_prefix); });
     return wanted == contents.side_files && is_of_replica == contents.is_of_replica;
 }

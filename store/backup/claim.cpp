@@ -7,14 +7,12 @@
 #include <format>
 #include <functional>
 
-#include "common/files/data_folder/folder_lock.hpp"
 #include "common/files/data_folder/remove_tree.hpp"
 #include "common/files/io/durable_file.hpp"
 #include "common/files/io/file_lock.hpp"
 #include "common/files/users/privilege.hpp"
 #include "common/text/lines.hpp"
 #include "ring/ledger/key_announcement.hpp"
-#include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 #include "store/repair/backup_commit.hpp"
 #include "store/verify/ledger_files.hpp"
@@ -44,24 +42,22 @@ Result<void> create_target(const std::filesystem::path& path, mode_t mode) {
     return created.error().code == ErrorCode::sync_failed ? forward_error(created) : unusable(created.error().cause);
 }
 
-Result<File> claim_target(const Folders& target, std::string_view owner) {
+Result<File> claim_target(const DataFolder& target, Filler filler) {
     const auto path = target.path.string();
-    const auto locked = ANEL_TRY(open_folder_to_read(target.path));
+    const auto locked = ANEL_TRY(DataFolder::open(target.path, Intent::enter));
     ANEL_TRY(take_exclusive_folder_lock(locked.data, locked));
     auto names = ANEL_TRY(target.data.names());
     std::erase_if(names, [](const auto& name) { return is_placeholder(name) || is_leftover(name); });
     // The ledger is copied first and deleted last. Output without a ledger is therefore the user's.
-    const bool is_unfinished = ANEL_TRY(marker_has_text(target, Marker::unfinished, owner));
+    const bool is_unfinished = ANEL_TRY(target.is_filled_by(filler));
     if (is_unfinished) std::erase_if(names, std::not_fn(is_part_of_copy));
     if (!names.empty() && !(is_unfinished && std::ranges::any_of(names, is_ledger_name))) {
         return unusable(
             std::format("{} is not empty (it has {}), and this command never overwrites files", path, names.front()),
             "move it aside, or specify a new folder");
     }
-    ANEL_TRY(put_marker(target, Marker::unfinished, owner));
-    auto marker = ANEL_TRY(target.data.open_file(name_of(Marker::unfinished)));
-    if (marker.lock(LockKind::exclusive) == Lock::busy)
-        return unusable(path + " is specified twice, or another command is writing to it");
+    ANEL_TRY(target.begin_filling(filler));
+    auto marker = ANEL_TRY(target.lock_filling());
     ANEL_TRY(clear_target(target));
     return marker;
 }

@@ -6,9 +6,8 @@
 
 #include <filesystem>
 #include <string>
-#include <string_view>
 
-#include "common/files/data_folder/folders.hpp"
+#include "ring/ledger/data_folder.hpp"
 
 namespace anel {
 
@@ -24,9 +23,9 @@ Result<void> create_target(const std::filesystem::path& path, mode_t mode);
 /// Marks the folder as unfinished, so that no node starts on it. Fails with `folder_unusable` if it is in use, or has
 /// anything that could be lost.
 /// Also fails with `disk_full`, `io_failed` or `sync_failed`.
-/// @param owner  the marker's text, by which a command recognizes its own earlier attempt
-/// @return the marker, which stays locked as long as it is open
-Result<File> claim_target(const Folders& target, std::string_view owner);
+/// @param filler  may replace only what it has left in an earlier attempt
+/// @return see DataFolder::lock_filling()
+Result<File> claim_target(const DataFolder& target, Filler filler);
 
 /// Deletes the partial copy in a claimed folder, but keeps the marker and all unrelated files.
 /// Fails with `io_failed` or `sync_failed`.

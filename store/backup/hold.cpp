@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "common/text/escape.hpp"
-#include "ring/ledger/markers.hpp"
+#include "ring/ledger/data_folder.hpp"
 #include "store/read/reader_names.hpp"
 #include "store/retention/backup_failures.hpp"
 #include "store/verify/backup_contents.hpp"
@@ -23,8 +23,7 @@ std::string text_of_path(const std::filesystem::path& target) {
 }
 
 Result<std::uint64_t> series_of(const std::filesystem::path& target) {
-    auto backup = ANEL_TRY(open_folder_to_read(target));
-    ANEL_TRY(open_inner_folders(backup));
+    const auto backup = ANEL_TRY(DataFolder::open(target, Intent::inspect));
     return ANEL_TRY(read_contents(backup)).value_or(BackupContents{}).series;
 }
 
@@ -34,9 +33,8 @@ BackupHold::BackupHold(std::filesystem::path folder, const std::filesystem::path
     : folder_{std::move(folder)}, target_{target}, path_{text_of_path(target)}, stem_{name_for_target(path_)} {}
 
 void BackupHold::change(const std::function<Result<void>(const Folders&)>& step) {
-    const auto done = open_folder_to_read(folder_).and_then([&](Folders folders) -> Result<void> {
-        if (!ANEL_TRY(open_inner_folders(folders)) || ANEL_TRY(has_marker(folders, Marker::backup))) return {};
-        return step(folders);
+    const auto done = DataFolder::open(folder_, Intent::inspect).and_then([&](const DataFolder& folders) {
+        return folders.has_ledger() && folders.allows(Intent::configure) ? step(folders) : Result<void>{};
     });
     if (!done) error_ = done.error();
 }

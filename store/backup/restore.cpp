@@ -10,15 +10,10 @@
 #include <iterator>
 #include <map>
 
-#include "common/files/data_folder/folder_lock.hpp"
-#include "common/files/data_folder/folders.hpp"
-#include "common/files/data_folder/remove_tree.hpp"
 #include "common/files/io/durable_file.hpp"
-#include "common/files/io/file_lock.hpp"
 #include "common/files/users/privilege.hpp"
 #include "common/reading/source.hpp"
 #include "common/text/lines.hpp"
-#include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
 #include "store/backup/claim.hpp"
 #include "store/read/erased_list.hpp"
@@ -147,31 +142,22 @@ public:
             if (report.error().code != ErrorCode::disk_full) return report;
             return std::unexpected{does_not_fit(backup_, sizes_, folder_, report.error())};
         }
-        if (report->old_ledger) ANEL_TRY(remove_tree(folder_.data, *std::exchange(report->old_ledger, std::nullopt)));
-        ANEL_TRY(remove_marker(folder_, Marker::unfinished));
+        ANEL_TRY(folder_.finish_filling());
         return report;
     }
 
 private:
     Result<void> open_backup() {
         ANEL_TRY(add_target_folder(options_.backup));
-        backup_ = ANEL_TRY(open_folder_to_read(options_.backup));
-        if (!ANEL_TRY(plan_migration(backup_))) ANEL_TRY(check_folder_version(backup_));
-        if (backup_.data.lock(LockKind::shared) == Lock::busy)
-            return unusable(options_.backup.string() + " is being updated", "try again when that has finished");
-        for (const auto* ledger : {ledger_folder, unfinished_ledger}) {
-            if (backup_.data.find(std::format("{}/{}", ledger, name_of(Marker::backup)))) return {};
-        }
-        return unusable(options_.backup.string() + " is not a finished backup (.anel/backup is missing)",
-                        "if it is a plain copy of a data folder, use anel repair --adopt instead");
+        backup_ = ANEL_TRY(DataFolder::open(options_.backup, Intent::restore));
+        return ANEL_TRY(needs_migration(backup_)) ? Result<void>{} : check_folder_version(backup_);
     }
 
     /// Decides which of the oldest files to leave out.
     Result<void> choose_files() {
-        const bool has_ledger = ANEL_TRY(open_inner_folders(backup_));
         sizes_ = ANEL_TRY(measure_text(backup_));
         if (options_.retention_bytes != 0) left_out_ = sizes_.last_left_out(options_.retention_bytes);
-        if (left_out_ == 0 || options_.accept_loss || !has_ledger) return {};
+        if (left_out_ == 0 || options_.accept_loss || !backup_.anel.valid()) return {};
         return check_all_read(backup_, sizes_, left_out_).transform_error([&](Error error) {
             return explained(std::move(error));
         });
@@ -181,8 +167,8 @@ private:
         const auto& path = options_.folder;
         const mode_t of_backup = (backup_.data.permissions_of(".") & ~mode_t{S_IWOTH}) | S_IRWXU;
         ANEL_TRY(create_target(path, options_.mode.value_or(of_backup)));
-        folder_ = ANEL_TRY(open_data_folder(path, std::nullopt, OldLedger::allow));
-        marker_ = ANEL_TRY(claim_target(folder_, unfinished_restore));
+        folder_ = ANEL_TRY(DataFolder::open(path, Intent::fill));
+        marker_ = ANEL_TRY(claim_target(folder_, Filler::restore));
         return {};
     }
 
@@ -241,9 +227,9 @@ private:
 
     /// A replica's node adopts the folder later. Until then, the list of contents would only keep the operator from
     /// changing the settings.
-    Result<void> clear_contents() {
-        ANEL_TRY(replace_file(folder_.anel, name_of(Marker::backup), {}, "marker"));
-        return {};
+    Result<void> turn_into_replica() {
+        ANEL_TRY(replace_file(folder_.anel, backup_contents_name, {}, "marker"));
+        return folder_.join_log();
     }
 
     Result<RestoreReport> report_of(RepairReport adoption) {
@@ -262,28 +248,22 @@ private:
 
     Result<RestoreReport> check_and_adopt() {
         const auto explain = [&](Error error) { return explained(std::move(error)); };
-        if (ANEL_TRY(plan_migration(folder_))) {
-            const auto locked = ANEL_TRY(open_folder_to_read(options_.folder));
-            ANEL_TRY(take_exclusive_folder_lock(locked.data, locked));
-            ANEL_TRY(migrate_format_8(locked));
-        }
+        if (ANEL_TRY(needs_migration(folder_)))
+            ANEL_TRY(DataFolder::open(options_.folder, Intent::salvage).and_then(migrate_format_8));
         ANEL_TRY(settle_restored_backup(options_.folder).transform_error(explain));
-        ANEL_TRY(open_inner_folders(folder_));
+        ANEL_TRY(folder_.reload());
         ANEL_TRY(mark_left_out().transform_error(explain));
         leave_data_folder();
         options_.copied();
-        RepairOptions adoption;
-        adoption.folder = options_.folder;
-        adoption.mode = RepairMode::adopt;
-
-        adoption.accept_loss = options_.accept_loss;
-        adoption.progress = options_.progress;
+        const RepairOptions adoption{.folder = options_.folder,
+                                     .mode = RepairMode::adopt,
+                                     .accept_loss = options_.accept_loss,
+                                     .is_own_copy = true,
+                                     .progress = options_.progress};
         // A replica's node adopts the folder itself, so it is only checked here.
         auto report =
             ANEL_TRY((options_.as_replica ? prepare_repair(adoption) : repair(adoption)).transform_error(explain));
-        if (report.first_ledger)
-            return std::unexpected{explained({ErrorCode::ledger_damaged, ".anel/ledger is missing"})};
-        if (options_.as_replica) ANEL_TRY(clear_contents());
+        if (options_.as_replica) ANEL_TRY(turn_into_replica());
         if (options_.accept_loss)  // the adoption may have given up more
             report.given_up =
                 ANEL_TRY(verify_ledger(options_.folder, VerifyScope::checksums, options_.progress)).given_up;
@@ -294,8 +274,7 @@ private:
     Error explained(Error error) {
         const bool is_damage = error.code == ErrorCode::ledger_damaged || error.code == ErrorCode::modified_externally;
         if (!is_damage || error.hint.text == accept_loss_hint) return error;
-        const auto contents = open_inner_folders(backup_).and_then([&](bool) { return read_contents(backup_); });
-        const auto listed = contents.value_or(std::nullopt).value_or(BackupContents{});
+        const auto listed = read_contents(backup_).value_or(std::nullopt).value_or(BackupContents{});
         return {error.code,
                 std::format("{} cannot be restored: {}",
                             listed.is_listed() ? sequences_text(listed.first, listed.end.sequence) : "the backup",
@@ -306,8 +285,8 @@ private:
     }
 
     const RestoreOptions& options_;
-    Folders backup_;
-    Folders folder_;
+    DataFolder backup_;
+    DataFolder folder_;
     File marker_;  ///< locked while this restore runs
     TextSizes sizes_;
     std::uint64_t left_out_ = 0;  ///< the files up to this number are not copied

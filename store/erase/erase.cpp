@@ -66,8 +66,9 @@ ReadResult<std::size_t> erase_in_folder(const Folders& folders, const Erasure& e
     return files;
 }
 
-ReadResult<Folders> lock_backup(const std::filesystem::path& backup, LockKind kind, std::chrono::milliseconds timeout) {
-    auto folders = ANEL_TRY(open_folder_to_read(backup));
+ReadResult<DataFolder> lock_backup(const std::filesystem::path& backup, LockKind kind,
+                                   std::chrono::milliseconds timeout) {
+    auto folders = ANEL_TRY(DataFolder::open(backup, Intent::enter));
     for (const auto begun = env().now(); folders.data.lock(kind) == Lock::busy; env().sleep(poll_interval)) {
         if (env().now() - begun >= timeout)
             return read_failure(ReadFault::unreadable, backup.string() + " is in use by an update or a restore");
@@ -96,7 +97,7 @@ ReadResult<void> erase_in_backup(const std::filesystem::path& folder, const std:
         folders = ANEL_TRY(lock_backup(backup, LockKind::exclusive, options.timeout));
         ANEL_TRY(settle_update(backup));
     }
-    ANEL_TRY(open_inner_folders(folders));
+    ANEL_TRY(folders.reload());
     ANEL_TRY(add_to_list(folders, sequences));
     ANEL_TRY(erase_in_files(backup, sequences, options.progress));
     ANEL_TRY(renew_contents(folders));

@@ -9,6 +9,7 @@
 
 #include "common/base/progress.hpp"
 #include "common/reading/source.hpp"
+#include "ring/ledger/data_folder.hpp"
 #include "store/read/erased_list.hpp"
 
 namespace anel {
@@ -30,7 +31,8 @@ ReadResult<void> erase_in_backup(const std::filesystem::path& folder, const std:
                                  const SequenceSet& sequences, const EraseOptions& options);
 
 /// Waits until no update is running, and returns the backup with its lock.
-ReadResult<Folders> lock_backup(const std::filesystem::path& backup, LockKind kind, std::chrono::milliseconds timeout);
+ReadResult<DataFolder> lock_backup(const std::filesystem::path& backup, LockKind kind,
+                                   std::chrono::milliseconds timeout);
 /// Returns the listed messages that are in the journal or in output.txt.
 Result<SequenceSet> listed_at_end(const std::filesystem::path& folder, const SequenceSet& listed);
 

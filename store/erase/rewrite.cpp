@@ -6,7 +6,6 @@
 #include "common/files/io/retry.hpp"
 #include "common/hash/crc32c.hpp"
 #include "ring/ledger/index/text_sums.hpp"
-#include "ring/ledger/markers.hpp"
 #include "store/erase/journal_hold.hpp"
 #include "store/read/erased_text.hpp"
 #include "store/repair/healing/rotated_copy.hpp"
@@ -96,10 +95,10 @@ ReadResult<std::size_t> erase_in_files(const std::filesystem::path& folder, cons
     FolderReader reader{folder};
     ANEL_TRY(reader.refresh());
     const auto files = ANEL_TRY(locate_listed(reader, sequences));
-    const Folders folders = reader.folders();
+    const DataFolder folders = reader.folders();
     const Manifest manifest = reader.manifest();
     reader.close();
-    FileEraser eraser{folders, sequences, ANEL_TRY(has_marker(folders, Marker::backup)), progress};
+    FileEraser eraser{folders, sequences, folders.has_backup_files(), progress};
     for (const auto& text : files) {
         if (text.file == manifest.back())
             return read_failure(ReadFault::unreadable,

@@ -126,10 +126,9 @@ Result<Certificate> read_stored_certificate(const std::filesystem::path& file) {
     return parse_key_file(ANEL_TRY(opened.read_small()), file);
 }
 
-Result<Folders> open_key_folders(const std::filesystem::path& data) {
-    auto folders = ANEL_TRY(open_folder_to_read(data));
-    ANEL_TRY(check_folder_version(folders));
-    if (ANEL_TRY(open_inner_folders(folders))) return folders;
+Result<DataFolder> open_key_folders(const std::filesystem::path& data, Intent intent) {
+    auto folders = ANEL_TRY(DataFolder::open(data, intent));
+    if (folders.anel.valid()) return folders;
     return unusable(std::format("there is no ledger in {}", data.string()));
 }
 

@@ -7,9 +7,9 @@
 
 #include <filesystem>
 
-#include "common/files/data_folder/folders.hpp"
 #include "common/files/io/durable_file.hpp"
 #include "common/protocol/certificate.hpp"
+#include "ring/ledger/data_folder.hpp"
 
 namespace anel {
 
@@ -39,8 +39,8 @@ inline constexpr const char* no_client_keys_warning =
     ".anel/clients to allow all local clients";
 
 /// Opens a data folder and its `.anel`. Fails with `folder_unusable` if `.anel` is missing.
-/// Also fails like open_folder_to_read() or check_folder_version().
-Result<Folders> open_key_folders(const std::filesystem::path& data);
+/// Also fails like DataFolder::open().
+Result<DataFolder> open_key_folders(const std::filesystem::path& data, Intent intent = Intent::read);
 
 /// Like read_certificate(), for a file in the data folder or a mounted secret. Never blocks on a pipe.
 /// Also fails with `malformed`.

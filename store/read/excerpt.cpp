@@ -12,6 +12,7 @@
 
 #include "common/reading/erased_line.hpp"
 #include "common/text/lines.hpp"
+#include "ring/ledger/data_folder.hpp"
 #include "ring/ledger/output/output_file.hpp"
 
 namespace anel {
@@ -59,15 +60,9 @@ Excerpt excerpt_of(Folder folder, std::vector<std::string> names) {
 }
 
 Result<std::optional<Excerpt>> open_excerpt(const std::filesystem::path& folder) {
-    auto folders = open_folder_to_read(folder);
-    if (!folders || folders->data.has(ledger_folder).value_or(true)) return std::nullopt;
-    auto names = folders->data.names().value_or(std::vector<std::string>{});
-    // A data folder that has lost its ledger is not an excerpt, and neither is a mirror or an interrupted copy.
-    const auto is_of_ledger = [](const std::string& name) {
-        return name == output_name || name == ".unfinished" || name.starts_with(ledger_folder);
-    };
-    if (std::ranges::any_of(names, is_of_ledger)) return std::nullopt;
-    auto excerpt = excerpt_of(std::move(folders->data), std::move(names));
+    const auto opened = DataFolder::open(folder, Intent::enter);
+    if (!opened || opened->kind() != FolderKind::excerpt) return std::nullopt;
+    auto excerpt = excerpt_of(opened->data, opened->data.names().value_or(std::vector<std::string>{}));
     if (excerpt.names.empty()) return std::nullopt;
     auto lines = ExcerptLines::open(excerpt, excerpt.names.front());
     if (lines && lines->next().value_or("").starts_with("Container ")) {

@@ -6,8 +6,6 @@
 #include "common/hash/crc32c.hpp"
 #include "common/reading/named_reader.hpp"
 #include "common/text/plural.hpp"
-#include "ring/ledger/check_start.hpp"
-#include "store/read/read_only_backup.hpp"
 #include "store/read/reader_names.hpp"
 
 namespace anel {
@@ -77,7 +75,7 @@ ReadResult<Bounds> FolderReader::find(const Search& search) {
                   .first = found->first,
                   .last = found->last,
                   .unnumbered_bytes = identity.unnumbered_bytes,
-                  .is_replica = ANEL_TRY(is_replica(rounds_->ledger().folders)),
+                  .is_replica = rounds_->ledger().folders.is_replicated(),
                   .count = count};
 }
 
@@ -354,7 +352,7 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
     // reached it.
     if (!request.done && found && found->committed_to > end() && !ANEL_TRY(rounds_->may_be_behind()))
         return std::unexpected{ends_before({.sequence = found->committed_to})};
-    if (const auto live = check_not_backup(rounds_->ledger().folders); !live)
+    if (const auto live = rounds_->ledger().folders.allows(Intent::commit); !live)
         return read_failure(ReadFault::name_refused, live.error().message());
     bool may_make = request.may_make;
     // A zero-byte read validates the cursor.
@@ -398,7 +396,7 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
                                "was removed, so its cursor is not committed; restart the reader to create it again");
         committed_to = *moved;
     }
-    CommittedCursor committed{.cursor = {}, .is_replica = ANEL_TRY(is_replica(folders))};
+    CommittedCursor committed{.cursor = {}, .is_replica = folders.is_replicated()};
     if (committed_to) committed.cursor = Cursor{identity().id, *committed_to, 0};
     return committed;
 }

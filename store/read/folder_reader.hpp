@@ -84,7 +84,7 @@ public:
     /// Fails with `io_failed`.
     Result<void> make_durable_here() { return rounds_->make_durable_here(end()); }
     [[nodiscard]] const Manifest& manifest() const { return rounds_->output().manifest(); }
-    [[nodiscard]] const Folders& folders() const { return rounds_->ledger().folders; }
+    [[nodiscard]] const DataFolder& folders() const { return rounds_->ledger().folders; }
     /// Provides raw access to the output, without checksum verification.
     [[nodiscard]] const OutputReader& output() const { return rounds_->output(); }
     /// Returns about `bytes` bytes of rounds, starting with the round that has the byte at this output offset. If no

@@ -1,5 +1,4 @@
 // Counts messages by subtracting their sequences, where that is known to give the same number as reading them.
-#include "ring/ledger/markers.hpp"
 #include "store/read/erased_list.hpp"
 #include "store/read/folder_reader.hpp"
 
@@ -21,11 +20,11 @@ Result<bool> are_consecutive(DurableRounds& rounds, IndexEntry entry, Round last
 }
 
 /// Returns nullopt if the text may differ from the list: during an erasure, and in a backup, whose updates erase nothing.
-Result<std::optional<std::uint64_t>> count_erased(const Folders& folders, const SequenceRange& range) {
+Result<std::optional<std::uint64_t>> count_erased(const DataFolder& folders, const SequenceRange& range) {
     const auto listed = read_erased(folders);
     if (!listed || ANEL_TRY(folders.anel.has(erasing_name))) return std::nullopt;
     const std::uint64_t erased = listed->within(range.first, range.last).count();
-    if (erased > 0 && ANEL_TRY(has_marker(folders, Marker::backup))) return std::nullopt;
+    if (erased > 0 && folders.has_backup_files()) return std::nullopt;
     return erased;
 }
 

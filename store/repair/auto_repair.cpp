@@ -5,10 +5,8 @@
 #include <optional>
 
 #include "common/files/data_folder/errors.hpp"
-#include "common/files/data_folder/folder_lock.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/last_backup.hpp"
-#include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 #include "ring/ledger/output/output_writer.hpp"
 #include "store/keys/key_files.hpp"
@@ -42,10 +40,10 @@ const char* accident_of(const VerifyReport& report) {
 }
 
 /// Returns why the repair must be left to an operator, or null.
-Result<const char*> manual_repair_reason(const LedgerView& view, const RepairReport& report) {
+Result<const char*> manual_repair_reason(const LedgerView& view, const VerifyReport& report) {
     const auto& folders = view.folders;
     if (report.is_backup) return "it is a backup";
-    if (ANEL_TRY(has_marker(folders, Marker::replica))) return "it is a replica";
+    if (folders.is_replicated()) return "it is a replica";
     if (report.has(lost, changed, unchecked, index_lost, incomplete, sessions, file_missing, file_extra))
         return "messages would be lost";
     if (ANEL_TRY(keys_are_needed(folders))) return "it has keys";
@@ -56,7 +54,7 @@ Result<const char*> manual_repair_reason(const LedgerView& view, const RepairRep
     return nullptr;
 }
 
-Hint manual_repair(const RepairReport& report, const std::filesystem::path& folder) {
+Hint manual_repair(const VerifyReport& report, const std::filesystem::path& folder) {
     if (report.is_backup) return std::format("to use its messages, run anel restore {} NEW_FOLDER", folder.string());
     if (report.failure) return report.failure->hint;
     return report.needs_adoption() ? hints::adopt(folder) : hints::repair(folder);
@@ -67,17 +65,16 @@ Hint manual_repair(const RepairReport& report, const std::filesystem::path& fold
 Result<std::optional<AutoPlan>> plan_auto_repair(const LedgerView& view, const char* otherwise) {
     auto output = ANEL_TRY(OutputReader::open(view.folders));
     auto nothing = ANEL_TRY(OutputReader::open_without_newest(view.folders));
-    const RepairReport found{ANEL_TRY(verify_ledger(view, output ? *output : nothing, VerifyScope::checksums))};
+    const auto found = ANEL_TRY(verify_ledger(view, output ? *output : nothing, VerifyScope::checksums));
     const auto* accident = accident_of(found);
     if (accident == nullptr && !found.failure) return std::nullopt;
-    ANEL_TRY(check_not_closed(view.folders));
+    if (view.folders.is_closed()) return view.folders.refusal(Intent::run);
     // The verifier gives up on a file whose text has all moved, so ask whether the journal can do without that file.
-    const auto report =
-        found.failure ? RepairReport{ANEL_TRY(verify_ledger(view, nothing, VerifyScope::checksums))} : found;
+    const auto report = found.failure ? ANEL_TRY(verify_ledger(view, nothing, VerifyScope::checksums)) : found;
     if (accident == nullptr || report.failure) return std::unexpected{*found.failure};
     if (const auto* objection = ANEL_TRY(manual_repair_reason(view, report));
         objection != nullptr || otherwise != nullptr) {
-        const auto hint = hint_for(view.folders, manual_repair(found, view.folders.path));
+        const auto hint = view.folders.suited(manual_repair(found, view.folders.path));
         return modified_externally(std::format("{}, and {} is not repaired automatically, because {}", accident,
                                                view.folders.path.string(), objection ? objection : otherwise),
                                    Hint::on_own_line(hint.text));
@@ -119,8 +116,7 @@ Result<std::optional<std::filesystem::path>> cut_output(const LedgerView& view, 
 }  // namespace
 
 Result<bool> needs_auto_repair(const std::filesystem::path& folder) {
-    auto folders = ANEL_TRY(open_folder_to_read(folder));
-    if (!ANEL_TRY(open_inner_folders(folders))) return false;
+    auto folders = ANEL_TRY(DataFolder::open(folder, Intent::inspect));
     const auto file = ANEL_TRY(LedgerFile::open(folders, false));
     if (!file) return false;
     ANEL_TRY(check_inner_folders(folders));
@@ -134,7 +130,7 @@ Result<std::string> auto_repair(const std::filesystem::path& folder) {
     std::optional<AutoPlan> plan;
     std::optional<std::filesystem::path> copy;
     {
-        auto folders = ANEL_TRY(open_data_folder(folder, std::nullopt));
+        auto folders = ANEL_TRY(DataFolder::open(folder, Intent::fill));
         ANEL_TRY(check_inner_folders(folders));
         const auto file = ANEL_TRY(LedgerFile::open(folders, true));
         if (!file) return "";
@@ -146,11 +142,9 @@ Result<std::string> auto_repair(const std::filesystem::path& folder) {
         if (!plan) return "";
         copy = ANEL_TRY(cut_output(view, *plan));
     }
-    RepairOptions options;
-    options.folder = folder;
-    options.mode = plan->adopts ? RepairMode::adopt : RepairMode::rewrite;
+    const RepairOptions options{.folder = folder, .mode = plan->adopts ? RepairMode::adopt : RepairMode::rewrite};
     auto report = ANEL_TRY(repair(options));
-    if (!report.adopted && report.needs_adoption()) return modified_externally(describe(report, options).back());
+    if (!report.leaves_usable_folder()) return modified_externally(describe(report, options).back());
     if (copy) report.saved_text.push_back(copy->string());
     auto line = plan->accident + "; it has been repaired, and no message was lost";
     for (const auto& path : report.saved_text) line += ". The text that was removed is saved in " + path;

@@ -1,13 +1,11 @@
 #include "store/repair/backup_commit.hpp"
 
+#include <cstring>
 #include <format>
 
-#include "common/files/data_folder/folder_lock.hpp"
 #include "common/files/data_folder/remove_tree.hpp"
 #include "common/files/io/durable_file.hpp"
-#include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
-#include "ring/ledger/snapshot.hpp"
 #include "store/verify/ledger_files.hpp"
 
 namespace anel {
@@ -135,13 +133,13 @@ Result<void> rotate_old_backup(const std::filesystem::path& backup, const Folder
 }
 
 /// Updates the segment counters to include the appended records, because the next update rolls back to these counters.
-Result<void> count_appended_records(const Folders& staged) {
+Result<void> count_appended_records(const DataFolder& staged) {
     const auto ledger = ANEL_TRY(LedgerFile::open(staged, false));
     if (!ledger) return failure(ErrorCode::ledger_damaged, std::format("{}/ledger is missing", staging_folder));
     const LedgerView view{staged, *ledger, ANEL_TRY(this_boot())};
     auto output = ANEL_TRY(OutputReader::open_without_newest(staged));  // the new output is not in place yet
     const auto snapshot = ANEL_TRY(LedgerSnapshot::take(view, output));
-    const auto journal = ANEL_TRY(snapshot.journal_files());
+    const auto journal = ANEL_TRY(journal_files(snapshot));
     for (const auto& one : journal) {
         const auto file = ANEL_TRY(staged.journal.open_file(one.name, O_RDWR));
         if (ANEL_TRY(file.read_start(one.counters.size())) != as_text(one.counters))
@@ -160,7 +158,7 @@ Result<void> roll_forward(const std::filesystem::path& backup) {
 }
 
 Result<void> settle(const std::filesystem::path& backup, CutText text) {
-    const auto folders = ANEL_TRY(open_folder_to_read(backup));
+    const auto folders = ANEL_TRY(DataFolder::open(backup, Intent::enter));
     const auto& data = folders.data;
     // Proceed only if the folder is still marked as a backup. Otherwise, it has become a live data folder, and leftover
     // staging files must not be applied to it.
@@ -185,13 +183,37 @@ Result<void> settle(const std::filesystem::path& backup, CutText text) {
 
 }  // namespace
 
-Result<bool> is_committed(const Folders& folders, const char* ledger) {
-    return folders.data.has(std::format("{}/{}", ledger, name_of(Marker::backup)));
+Bytes counter_page(std::initializer_list<std::pair<std::size_t, std::uint64_t>> counters) {
+    Bytes page(MappedPage::bytes);
+    for (const auto& [index, value] : counters) std::memcpy(page.data() + index * sizeof value, &value, sizeof value);
+    return page;
 }
 
-Result<Folders> open_staged_ledger(const std::filesystem::path& backup) {
-    auto staged = ANEL_TRY(open_folder_to_read(backup));
-    ANEL_TRY(make_inner_folders(staged, staging_folder));
+Result<std::vector<JournalFile>> journal_files(const LedgerSnapshot& snapshot) {
+    std::vector<JournalFile> files;
+    const auto add_file = [&](Segment& segment, std::uint64_t slots) -> Result<void> {
+        const auto end = ANEL_TRY(segment.position_at(slots));
+        const auto header = bytes_of(segment.header());
+        files.push_back({std::to_string(segment.number().value),
+                         segment.handle(),
+                         end.file_offset,
+                         segment.final_slots()
+                             ? counter_page({{0, slots | Segment::sealed_bit}, {1, slots}})
+                             : counter_page({{0, slots}, {1, slots}, {Segment::partial_copy_counter, 1}}),
+                         {header.begin(), header.end()}});
+        return {};
+    };
+    ANEL_TRY(snapshot.walk_journal({.segment = add_file}));
+    return files;
+}
+
+Result<bool> is_committed(const Folders& folders, const char* ledger) {
+    return folders.data.has(std::format("{}/{}", ledger, backup_contents_name));
+}
+
+Result<DataFolder> open_staged_ledger(const std::filesystem::path& backup) {
+    auto staged = ANEL_TRY(DataFolder::open(backup, Intent::enter));
+    ANEL_TRY(staged.make_ledger_folders(staging_folder));
     return staged;
 }
 
@@ -206,14 +228,14 @@ Result<bool> is_unsettled_backup(const Folders& folders) {
            !ANEL_TRY(data.has(".anel/checkpoint"));
 }
 
-Result<void> settle_locked_backup(Folders folders) {
-    if (ANEL_TRY(is_committed(folders, ledger_folder))) ANEL_TRY(make_inner_folders(folders));
+Result<void> settle_locked_backup(DataFolder folders) {
+    if (ANEL_TRY(is_committed(folders, ledger_folder))) ANEL_TRY(folders.make_ledger_folders());
     folders.anel = folders.journal = folders.checkpoint = {};  // they may be renamed
     return settle(folders.path, CutText::kept);
 }
 
 Result<void> settle_restored_backup(const std::filesystem::path& backup) {
-    const auto folders = ANEL_TRY(open_folder_to_read(backup));
+    const auto folders = ANEL_TRY(DataFolder::open(backup, Intent::enter));
     if (!ANEL_TRY(is_unsettled_backup(folders))) return {};
     ANEL_TRY(check_folder_version(folders));
     ANEL_TRY(take_exclusive_folder_lock(folders.data, folders));

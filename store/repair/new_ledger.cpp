@@ -236,14 +236,14 @@ Result<void> rename_folder(const Folders& folders, const std::string& from, cons
 Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& output, const LedgerEnd& end, LedgerId id,
                                    const HealNewLedger& heal) {
     const auto size = ANEL_TRY(output.size());
-    auto fresh = ANEL_TRY(open_folder_to_read(old.folders.path));
+    auto fresh = old.folders;
     ANEL_TRY(void_unfinished_ledger(old.folders));
     if (!remove_tree(old.folders.data, unfinished_ledger)) {  // left by an interrupted repair
         const auto kept = ANEL_TRY(free_name(old.folders));
         ANEL_TRY(rename_folder(old.folders, unfinished_ledger, kept));
     }
     auto aside = ANEL_TRY(free_name(old.folders));
-    ANEL_TRY(make_inner_folders(fresh, unfinished_ledger));
+    ANEL_TRY(fresh.make_ledger_folders(unfinished_ledger));
     LedgerIdentity identity = old.file.identity();
     const auto purpose = id == identity.id ? CopyPurpose::take_over : CopyPurpose::adoption;
     ANEL_TRY(copy_side_files(old.folders, fresh, purpose, end.at.sequence));

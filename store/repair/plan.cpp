@@ -1,12 +1,9 @@
 #include "store/repair/plan.hpp"
 
-#include <format>
-
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/data_folder/folder_version.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/last_block.hpp"
-#include "ring/ledger/markers.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "store/repair/backup_commit.hpp"
 #include "store/repair/damage.hpp"
@@ -19,7 +16,7 @@ namespace {
 /// Each step fails with the damage that it meets.
 class Examiner {
 public:
-    Examiner(Folders& folders, const BootId& boot, const RepairOptions& options, const std::set<Preparation>& done,
+    Examiner(DataFolder& folders, const BootId& boot, const RepairOptions& options, const std::set<Preparation>& done,
              Diagnosis& found)
         : folders_{folders}, boot_{boot}, options_{options}, done_{done}, found_{found} {}
 
@@ -68,16 +65,15 @@ private:
         return true;
     }
 
-    Folders& folders_;
+    DataFolder& folders_;
     const BootId& boot_;
     const RepairOptions& options_;
     const std::set<Preparation>& done_;
     Diagnosis& found_;
 };
 
-}  // namespace
-
-Result<Diagnosis> diagnose(Folders& folders, const BootId& boot, const RepairOptions& options,
+/// Fails with `io_failed`, or with `unsupported` for a folder of another version.
+Result<Diagnosis> diagnose(DataFolder& folders, const BootId& boot, const RepairOptions& options,
                            const std::set<Preparation>& done) {
     Diagnosis found;
     const auto examined = Examiner{folders, boot, options, done, found}.run();
@@ -87,58 +83,40 @@ Result<Diagnosis> diagnose(Folders& folders, const BootId& boot, const RepairOpt
     return found;
 }
 
-namespace {
-
 class Planner {
 public:
     Planner(const RepairOptions& options, const std::set<Preparation>& done, RepairPlan& plan)
         : options_{options}, done_{done}, plan_{plan} {}
 
     Result<void> run() {
-        const auto migration = adopts_alone(options_) ? ANEL_TRY(plan_migration(folders_)) : std::nullopt;
-        if (prepares(Preparation::migrate, migration.has_value())) {
+        if (prepares(Preparation::migrate, adopts_alone_ && ANEL_TRY(needs_migration(folders_)))) {
             report_.is_migrated = true;
-            report_.was_replica = migration->was_replica;
+            report_.was_replica = folders_.is_replicated();
             return {};
         }
-        if (adopts_alone(options_) && old_format_of(folders_)) {
-            ANEL_TRY(open_inner_folders(folders_));
-            return choose_rebuild();
-        }
+        if (adopts_alone_ && old_format_of(folders_)) return choose_rebuild();
         ANEL_TRY(check_folder_version(folders_));
         if (prepares(Preparation::settle_backup, ANEL_TRY(is_unsettled_backup(folders_))) ||
             prepares(Preparation::finish_replacement, ANEL_TRY(has_unfinished_replacement(folders_)))) {
             return {};
         }
-        const bool has_inner = ANEL_TRY(open_inner_folders(folders_));
-        plan_.releases_backup =
-            has_inner && adopts_ && ANEL_TRY(marker_has_text(folders_, Marker::unfinished, unfinished_backup));
-        const bool is_bound = ANEL_TRY(is_bound_to_log(folders_));
-        if (is_bound && adopts_alone(options_)) return refuse_replica();
         plan_.diagnosis = ANEL_TRY(diagnose(folders_, plan_.boot, options_, done_));
         ANEL_TRY(choose_cure(plan_.diagnosis));
-        report_.is_bound_to_log = is_bound;
+        report_.is_bound_to_log = folders_.kind() == FolderKind::replica;
         return {};
     }
 
 private:
     bool prepares(Preparation preparation, bool is_due) {
-        if (is_due && !done_.contains(preparation)) report_.preparation = preparation;
-        return report_.preparation.has_value();
-    }
-
-    [[nodiscard]] std::unexpected<Error> refuse_replica() const {
-        return unusable(std::format(
-            "{} belongs to a ring on several machines, so adopting it would give new messages sequence numbers that "
-            "are already in use: {}. For a standalone ring, make a copy of it with anel backup, and adopt the copy",
-            options_.folder.string(), hints::start_on_backup));
+        if (is_due && !done_.contains(preparation)) plan_.preparation = preparation;
+        return plan_.preparation.has_value();
     }
 
     Result<void> choose_cure(const Diagnosis& found) {
         if (found.findings) return choose_rewrite_or_adoption(*found.findings, *found.output);
         if (found.damage) return choose_salvage(*found.damage);
         if (!found.obstacle) return choose_rebuild();
-        report_.preparation = found.obstacle;
+        plan_.preparation = found.obstacle;
         if (found.obstacle != Preparation::repair_records) return {};
         for (const auto& patch : found.patches) report_.repaired_records.push_back(patch.round);
         return {};
@@ -146,18 +124,19 @@ private:
 
     Result<void> choose_rewrite_or_adoption(const VerifyReport& findings, const OutputReader& output) {
         report_ = RepairReport{findings};
-        if (adopts_ && !options_.accept_loss) ANEL_TRY(check_restorable(report_));
-        const bool is_moved = ANEL_TRY(has_marker(folders_, Marker::moved));
-        report_.adopted = adopts_ && (report_.needs_adoption() || report_.has(FindingKind::appended) || is_moved ||
-                                      (options_.accept_loss && report_.needs_operator()));
-        if (!report_.adopted) {
-            if (report_.may_rewrite() && report_.needs_rewrite()) plan_.cure = RepairPlan::Rewrite{};
+        if (adopts_ && !options_.accept_loss) ANEL_TRY(check_restorable(findings));
+        const bool needs_new_ledger = findings.needs_adoption() || findings.has(FindingKind::appended) ||
+                                      folders_.kind() == FolderKind::moved ||
+                                      (options_.accept_loss && findings.needs_operator());
+        if (!adopts_ || !needs_new_ledger) {
+            if (findings.may_rewrite() && findings.needs_rewrite()) plan_.cure = RepairPlan::Rewrite{};
             return {};
         }
-        if (const auto* bad = report_.find(FindingKind::unreadable); bad != nullptr && !options_.accept_loss)
+        if (const auto* bad = findings.find(FindingKind::unreadable); bad != nullptr && !options_.accept_loss)
             return ledger_damaged(bad->text, hints::salvage(folders_.path));
+        report_.adopted = true;
         plan_.cure = RepairPlan::Adopt{};
-        return plan_missing_files(output);
+        return plan_missing_files(findings, output);
     }
 
     Result<void> choose_salvage(const Error& damage) {
@@ -169,26 +148,26 @@ private:
         salvage.journal.identity.format = format.value_or(default_format);
         report_.is_format_unknown = !format;
         const auto output = ANEL_TRY(OutputReader::open_as(salvage.manifest, folders_));
-        plan_.cure = std::move(salvage);
-        return plan_missing_files(output);
+        return plan_missing_files(plan_.cure.emplace<Salvage>(std::move(salvage)).report, output);
     }
 
-    Result<void> plan_missing_files(const OutputReader& output) {
-        if (options_.accept_loss && report_.needs_operator())
+    Result<void> plan_missing_files(const VerifyReport& findings, const OutputReader& output) {
+        if (options_.accept_loss && findings.needs_operator())
             prepares(Preparation::create_missing_files, !ANEL_TRY(missing_files(output)).empty());
         return {};
     }
 
     /// The folder has no ledger, or one of formats 1 to 7.
     Result<void> choose_rebuild() {
-        if (!adopts_alone(options_)) {
-            const auto name = options_.folder.string();
-            return unusable(
-                std::format("there is no ledger in {}: nothing to repair", name),
-                has_text(folders_) ? "to rebuild it from the output files, run anel repair --adopt " + name : "");
-        }
+        if (options_.is_own_copy) return ledger_damaged(".anel/ledger is missing");
+        if (!adopts_alone_) return ledger_is_missing(folders_);
         auto rebuild = ANEL_TRY(plan_rebuild(folders_, options_));
-        report_ = rebuild.report;
+        report_ = RepairReport{rebuild.found};
+        report_.adopted = !rebuild.rebuilt.needs_consent || options_.accept_loss;
+        report_.first_ledger = rebuild.format.value_or(default_format);
+        report_.is_format_unknown = !rebuild.format;
+        report_.rebuilt = rebuild.rebuilt;
+        report_.was_replica = folders_.is_replicated();
         plan_.cure = std::move(rebuild);
         return {};
     }
@@ -196,9 +175,10 @@ private:
     const RepairOptions& options_;
     const std::set<Preparation>& done_;
     RepairPlan& plan_;
-    Folders& folders_ = plan_.folders;
+    DataFolder& folders_ = plan_.folders;
     RepairReport& report_ = plan_.report;
     bool adopts_ = options_.mode == RepairMode::adopt;
+    bool adopts_alone_ = adopts_ && !options_.keep_id;  ///< only a ring of its own can come from an earlier version
 };
 
 }  // namespace
@@ -211,16 +191,12 @@ Result<std::vector<std::uint64_t>> missing_files(const OutputReader& output) {
     return missing;
 }
 
-Error with_repair_hint(const std::filesystem::path& folder, Error error) {
-    if (error.code == ErrorCode::ledger_damaged && error.hint.text.empty()) error.hint = hints::salvage(folder);
-    return with_hint_for(folder, std::move(error));
-}
-
 Result<RepairPlan> plan_repair(const RepairOptions& options, const std::set<Preparation>& done) {
-    RepairPlan plan{.folders = ANEL_TRY(open_folder_to_read(options.folder))};
+    RepairPlan plan{.folders = ANEL_TRY(DataFolder::open(options.folder, options.intent(), Run::dry))};
     plan.boot = options.boot ? *options.boot : ANEL_TRY(this_boot());
     if (auto planned = Planner{options, done, plan}.run(); !planned)
-        return std::unexpected{with_repair_hint(options.folder, std::move(planned.error()))};
+        return std::unexpected{with_repair_hint(plan.folders, std::move(planned.error()))};
+    plan.report.preparation = plan.preparation;
     return plan;
 }
 

@@ -3,12 +3,10 @@
 #include <format>
 
 #include "common/files/data_folder/errors.hpp"
-#include "common/files/data_folder/folder_lock.hpp"
 #include "common/files/io/durable_file.hpp"
 #include "common/reading/source.hpp"
 #include "common/text/plural.hpp"
 #include "ring/ledger/last_block.hpp"
-#include "ring/ledger/markers.hpp"
 #include "store/repair/backup_commit.hpp"
 #include "store/repair/earlier/format_8.hpp"
 #include "store/repair/plan.hpp"
@@ -53,7 +51,7 @@ Result<void> create_missing_files(const RepairPlan& plan) {
 }
 
 Result<void> prepare(const RepairPlan& plan) {
-    switch (*plan.report.preparation) {
+    switch (*plan.preparation) {
         case Preparation::migrate: return migrate_format_8(plan.folders);
         case Preparation::settle_backup: return settle_locked_backup(plan.folders);
         case Preparation::finish_replacement: return finish_replacement(plan.folders);
@@ -68,20 +66,21 @@ Result<void> prepare(const RepairPlan& plan) {
 
 Result<void> cure(RepairPlan& plan, const RepairOptions& options) {
     auto& report = plan.report;
-    const auto adopt = [&](const LedgerView& view, const Salvage* salvage) {
+    const auto adopt = [&](const LedgerView& view, const VerifyReport& found, const Salvage* salvage) {
         return open_output(plan).and_then(
-            [&](OutputWriter output) { return adopt_output(view, output, salvage, options, report); });
+            [&](OutputWriter output) { return adopt_output(view, output, found, salvage, options, report); });
     };
     const Overloaded cures{
         [](RepairPlan::Nothing) { return Result<void>{}; },
         [&](RepairPlan::Rewrite) {
-            return open_output(plan).and_then(
-                [&](OutputWriter output) { return rewrite_output(view_of(plan), output, report); });
+            return open_output(plan).and_then([&](OutputWriter output) {
+                return rewrite_output(view_of(plan), output, *plan.diagnosis.findings, report);
+            });
         },
-        [&](RepairPlan::Adopt) { return adopt(view_of(plan), nullptr); },
+        [&](RepairPlan::Adopt) { return adopt(view_of(plan), *plan.diagnosis.findings, nullptr); },
         [&](const Salvage& salvage) {
             const auto file = LedgerFile::in_memory(salvage.journal.identity);
-            return adopt({plan.folders, file, plan.boot}, &salvage);
+            return adopt({plan.folders, file, plan.boot}, salvage.report, &salvage);
         },
         [&](const RebuildPlan& rebuilding) { return rebuild(plan.folders, rebuilding, options, plan.boot, report); }};
     return std::visit(cures, plan.cure);
@@ -90,26 +89,25 @@ Result<void> cure(RepairPlan& plan, const RepairOptions& options) {
 enum class Extent { preparations, all };
 
 Result<RepairReport> plan_and_apply(const RepairOptions& options, Extent extent) {
-    const auto old_ledger = adopts_alone(options) ? OldLedger::allow : OldLedger::refuse;
-    const auto locked = ANEL_TRY(open_data_folder(options.folder, std::nullopt, old_ledger));
-    ANEL_TRY(take_exclusive_folder_lock(locked.data, locked));
+    const auto locked = ANEL_TRY(DataFolder::open(options.folder, options.intent()));
     std::set<Preparation> done;
     RepairReport earlier{VerifyReport{}};
     while (true) {
         auto plan = ANEL_TRY(plan_repair(options, done));
         auto& report = plan.report;
         if (const auto& file = plan.diagnosis.file) ANEL_TRY(take_exclusive_folder_lock(file->handle(), locked));
-        if (plan.releases_backup) ANEL_TRY(remove_marker(plan.folders, Marker::unfinished));
+        // Once an interrupted backup is adopted, no later backup may clear it.
+        if (options.intent() == Intent::adopt) ANEL_TRY(locked.finish_filling());
         report.is_migrated = report.is_migrated || earlier.is_migrated;
         report.was_replica = report.was_replica || earlier.was_replica;
         if (report.repaired_records.empty()) report.repaired_records = earlier.repaired_records;
-        if (!report.preparation && extent == Extent::preparations) return std::move(report);
+        if (!plan.preparation && extent == Extent::preparations) return std::move(report);
 
-        auto applied = report.preparation ? prepare(plan) : cure(plan, options);
-        if (!applied) return std::unexpected{with_repair_hint(options.folder, std::move(applied.error()))};
+        auto applied = plan.preparation ? prepare(plan) : cure(plan, options);
+        if (!applied) return std::unexpected{with_repair_hint(plan.folders, std::move(applied.error()))};
         report.is_applied = true;
-        if (!report.preparation) return std::move(report);
-        done.insert(*report.preparation);
+        if (!plan.preparation) return std::move(report);
+        done.insert(*plan.preparation);
         earlier = std::move(report);
     }
 }
@@ -197,7 +195,7 @@ const char* planned_step(Preparation preparation) {
 std::string outcome_line(const RepairReport& report, const RepairOptions& options) {
     if (const auto* step = report.preparation ? planned_step(*report.preparation) : nullptr)
         return std::format("{}, and then {}checked", step, report.is_migrated ? "" : "the folder would be ");
-    if (!report.adopted && (report.needs_adoption() || report.needs_operator())) {
+    if (!report.adopted && !report.rebuilt && (report.needs_adoption() || report.needs_operator())) {
         const auto heal = !options.source.empty() ? "" : std::format("run {}, or ", heal_command(options.folder));
         if (report.is_bound_to_log) {
             return std::format(
@@ -219,9 +217,8 @@ std::string outcome_line(const RepairReport& report, const RepairOptions& option
             report.exact_from, heal, accept);
     }
     if (report.rebuilt && report.rebuilt->first.value != 0) {
-        const bool is_refused = report.rebuilt->needs_consent && !options.accept_loss;
         return std::format("{}rebuilt{}: a new ledger with output format {} has {}, in {}",
-                           report.is_applied ? "" : "would be ", is_refused ? " with --accept-loss" : "",
+                           report.is_applied ? "" : "would be ", report.adopted ? "" : " with --accept-loss",
                            name_of(*report.first_ledger), plural(report.messages, "message"),
                            sequences_text(report.rebuilt->first, report.last_sequence));
     }
@@ -233,6 +230,7 @@ std::string outcome_line(const RepairReport& report, const RepairOptions& option
         const std::string after =
             std::format("after round {}, sequence {}", report.last_round.value, report.last_sequence.value);
         if (!report.is_applied) return std::format("would be adopted: a new ledger would continue {}", after);
+        if (!report.old_ledger) return std::format("adopted: a new ledger continues {}", after);
         return std::format("adopted: a new ledger continues {}; the old one is in {}, which you can delete", after,
                            (options.folder / *report.old_ledger).string());
     }

@@ -26,6 +26,8 @@ struct RepairOptions {
 
     bool accept_loss = false;  ///< adopt even an incomplete backup or a damaged ledger (salvage.hpp)
     bool keep_id = false;      ///< keep the ledger id, because the folder will rejoin its replicated log
+    /// The caller has made or checked this copy, which may still be unfinished. Its old ledger is not kept.
+    bool is_own_copy = false;
     /// The copy given with `--from`, or empty. An adoption heals from it what it would otherwise give up.
     std::filesystem::path source{};
     /// The format to use if the folder has no ledger, or if neither a damaged ledger nor its text shows the format.
@@ -35,7 +37,11 @@ struct RepairOptions {
     Progress progress = no_progress;
 
     // For tests.
-    std::optional<BootId> boot;  ///< overrides the machine's boot id
+    std::optional<BootId> boot{};  ///< overrides the machine's boot id
+
+    [[nodiscard]] Intent intent() const {
+        return is_own_copy ? Intent::salvage : mode == RepairMode::adopt ? Intent::adopt : Intent::repair;
+    }
 };
 
 /// What a ledger that is rebuilt from the text has.
@@ -60,7 +66,7 @@ enum class Preparation {
 /// Returns the enumerator's name.
 [[nodiscard]] std::string_view name_of(Preparation preparation);
 
-/// What verification found before the repair, and what was done about it.
+/// What verification found before the repair, and what was done about it. It is only shown; RepairPlan decides.
 struct RepairReport : VerifyReport {
     explicit RepairReport(VerifyReport found) : VerifyReport{std::move(found)} {}
 
@@ -80,33 +86,9 @@ struct RepairReport : VerifyReport {
     bool is_migrated = false;  ///< the ledger had format 8 (in a plan: has it, so nothing else was checked)
     bool was_replica = false;  ///< an earlier version kept the folder as a replica, and now it is standalone
 
-    /// Whether there is damage that can be fixed from the journal, or by removing what the ring did not write.
-    [[nodiscard]] bool needs_rewrite() const {
-        using enum FindingKind;
-        return has(differs, index_differs, word_index, file_extra, appended);
-    }
-    /// Whether the output can be rewritten without `--adopt`. The files must be the originals rather than copies, and
-    /// no older text may be missing. Writing past missing text would extend the file and hide the loss from later
-    /// checks.
-    [[nodiscard]] bool may_rewrite() const {
-        return !is_restored() && !has(FindingKind::output_missing, FindingKind::lost);
-    }
-    /// Whether there are problems that require `--adopt`.
-    [[nodiscard]] bool needs_adoption() const {
-        return !has_all_text() || is_restored() || has(FindingKind::sessions) ||
-               (has(FindingKind::unreadable) && !needs_rewrite());
-    }
-    /// Whether there are missing files, which the operator must put back, heal or give up.
-    [[nodiscard]] bool needs_operator() const { return has(FindingKind::file_missing); }
-    /// Whether an adoption leaves messages unreadable that another copy of the ledger may still have.
-    [[nodiscard]] bool gives_up_text() const {
-        using enum FindingKind;
-        return !first_ledger && has(lost, changed, unchecked, index_lost);
-    }
-    /// Whether a replica node can take over this copied folder as it is. Text that exists only in the journal is fine,
-    /// since a backup of a running node may miss the latest text.
-    [[nodiscard]] bool is_whole_copy() const {
-        return has(FindingKind::ledger_copied) && has_all_text() && !has(FindingKind::trailing);
+    /// Whether nodes can use the folder afterwards, with all that it is known to have.
+    [[nodiscard]] bool leaves_usable_folder() const {
+        return adopted || (!rebuilt && !needs_adoption() && !needs_operator());
     }
 };
 

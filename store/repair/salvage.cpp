@@ -5,7 +5,6 @@
 #include "common/files/io/durable_file.hpp"
 #include "ring/core/snapshot_builder.hpp"
 #include "ring/ledger/last_backup.hpp"
-#include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/text_state.hpp"
 #include "store/repair/surviving_journal.hpp"
 #include "store/verify/backup_contents.hpp"
@@ -38,7 +37,7 @@ public:
         : view_{view}, output_{output}, salvage_{salvage}, progress_{progress} {}
 
     Result<void> run() {
-        report_.is_backup = ANEL_TRY(has_marker(view_.folders, Marker::backup));
+        report_.is_backup = view_.folders.has_backup_files();
         if (!output_.has_newest()) report_.add({.kind = FindingKind::output_missing, .text = "no output.txt"});
         ANEL_TRY(verify_manifest(view_.folders, output_, {}, report_));
         total_bytes_ = ANEL_TRY(output_.size());
@@ -47,7 +46,7 @@ public:
         }
         ANEL_TRY(check_end());
         if (report_.is_backup) ANEL_TRY(verify_contents(view_, output_, report_));
-        report_bad_blocks(view_.folders.path, report_);
+        report_bad_blocks(view_.folders, report_);
         return explain_findings(view_, output_, report_);
     }
 
@@ -236,7 +235,7 @@ Result<std::optional<OutputFormat>> detect_format(const OutputReader& output, co
     return jsonl < classic ? OutputFormat::jsonl : OutputFormat::classic;
 }
 
-Result<Salvage> plan_salvage(const Folders& folders, const Error& damage, const Progress& progress) {
+Result<Salvage> plan_salvage(const DataFolder& folders, const Error& damage, const Progress& progress) {
     Salvage salvage;
     auto& journal = salvage.journal = ANEL_TRY(read_surviving_journal(folders));
     if (journal.has_identity) salvage.format = journal.identity.format;

@@ -28,6 +28,6 @@ Result<std::optional<OutputFormat>> detect_format(const OutputReader& output, co
 
 /// Changes nothing. Fails with `io_failed`, or like OutputReader::read() or list_readers().
 /// @param damage  why the ledger cannot be used
-Result<Salvage> plan_salvage(const Folders& folders, const Error& damage, const Progress& progress);
+Result<Salvage> plan_salvage(const DataFolder& folders, const Error& damage, const Progress& progress);
 
 }  // namespace anel

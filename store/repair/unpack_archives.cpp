@@ -27,17 +27,18 @@ Result<bool> for_each_frame(const OutputReader& output, const ByteRange& text, c
 
 }  // namespace
 
-Result<void> unpack_archives(const Folders& folders, OutputReader& output, RepairReport& report) {
+Result<void> unpack_archives(const Folders& folders, OutputReader& output, const VerifyReport& found, RepairMode mode,
+                             std::vector<std::string>& put_aside) {
     using enum FindingKind;
     const auto& data = folders.data;
     for (const auto& file : output.manifest()) {
         const ByteRange text{file.base, output.end_of(file.number)};
         const auto has = [&](FindingKind kind) {
-            return std::ranges::any_of(report.findings,
+            return std::ranges::any_of(found.findings,
                                        [&](const auto& one) { return one.kind == kind && one.file == file.number; });
         };
         const bool is_written = has(file_extra) || has(differs);
-        const bool is_in_doubt = report.adopted && (has(lost) || has(changed) || has(unchecked));
+        const bool is_in_doubt = mode == RepairMode::adopt && (has(lost) || has(changed) || has(unchecked));
         if (!(is_written || is_in_doubt) || !(has(file_extra) || output.archive_of(file))) continue;
         const auto only_read = [](BytesView, std::uint64_t) { return Result<void>{}; };
         if (!is_written && ANEL_TRY(for_each_frame(output, text, only_read))) continue;
@@ -50,7 +51,7 @@ Result<void> unpack_archives(const Folders& folders, OutputReader& output, Repai
             return plain.write({part}, at, "repair.write");
         };
         ANEL_TRY(for_each_frame(output, text, write_part));
-        report.archives_put_aside.push_back(ANEL_TRY(set_aside(folders, old_name)));
+        put_aside.push_back(ANEL_TRY(set_aside(folders, old_name)));
         // Overwriting is safe. If a complete plain file existed, we would not be reading the archive.
         ANEL_TRY(plain.replace(name));
         if (old_name != name) ANEL_TRY(data.remove(old_name));

@@ -252,7 +252,7 @@ Result<FileNumbers> list_plain_files(const Folder& data) {
 Result<CompressReport> compress_rotated(const KnownLedger& known, Backoff& backoff,
                                         const std::function<bool()>& should_continue, RemovedFiles* removed,
                                         const FileNumbers* expected) {
-    const auto folders = ANEL_TRY(open_folder_to_read(known.folder));
+    const auto folders = ANEL_TRY(DataFolder::open(known.folder, Intent::enter));
     // An attempt may have failed because an abandoned archive takes up the space.
     const bool lists = expected == nullptr || known.manifest.is_sweep_due() || !backoff.empty();
     const auto plain = lists ? ANEL_TRY(list_plain_files(folders.data)) : *expected;

@@ -9,7 +9,7 @@
 #include <ranges>
 
 #include "ring/ledger/index/round_index.hpp"
-#include "ring/ledger/markers.hpp"
+#include "ring/ledger/marker.hpp"
 #include "ring/ledger/opened_ledger.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 #include "ring/ledger/output/removals.hpp"
@@ -21,6 +21,9 @@
 
 namespace anel {
 namespace {
+
+/// `anel settings --yes` has allowed retention to remove an oversized file.
+Marker removal_permission(const Folders& folders) { return {folders.anel, "may-remove"}; }
 
 std::string permission_text(std::uint64_t file, std::uint64_t limit) { return std::format("{} {}\n", file, limit); }
 
@@ -130,11 +133,11 @@ private:
         // A file that is no larger than the configured rotation size is not oversized. Replicas are an exception,
         // because their rotation size may be based on another machine's retention limit.
         const bool is_within_rotation_size = next.base - begin.base <= stored_.rotation_in_force().bytes;
-        if (is_within_rotation_size && !ANEL_TRY(has_marker(folders_, Marker::replica))) return false;
+        if (is_within_rotation_size && !folders_.is_replicated()) return false;
         // Rounds are never split, so a file with a single round can exceed any rotation size.
         const auto last = ANEL_TRY(last_with_messages(folders_, begin, next));
         if (last && last->output_offset == begin.base) return false;
-        return !ANEL_TRY(marker_has_text(folders_, Marker::may_remove, permission_text(number, limits_.bytes)));
+        return !ANEL_TRY(removal_permission(folders_).has_text(permission_text(number, limits_.bytes)));
     }
     void count_as_removed(const Rotated& file) {
         report_.retained_bytes -= file.bytes;
@@ -237,9 +240,9 @@ private:
         must_stop_ = must_stop_ || !free_in_steps(std::move(file), options_.pause, waits_for_others_);
     }
 
-    const Folders& folders_;
+    const DataFolder& folders_;
     /// Backups have no active readers or compression, so pruning must not wait for either.
-    bool is_backup_ = has_marker(folders_, Marker::backup).value_or(false);
+    bool is_backup_ = folders_.has_backup_files() && !folders_.is_replicated();
     const OutputReader& output_;
     const Manifest& manifest_;
     std::uint64_t unnumbered_bytes_;
@@ -309,8 +312,8 @@ std::string PruneReport::oversized_text(std::uint64_t limit) const {
 }
 
 Result<void> allow_removal(const Folders& folders, std::uint64_t file, std::uint64_t limit) {
-    ANEL_TRY(remove_marker(folders, Marker::may_remove));
-    return put_marker(folders, Marker::may_remove, permission_text(file, limit));
+    ANEL_TRY(removal_permission(folders).remove());
+    return removal_permission(folders).put(permission_text(file, limit));
 }
 
 Result<PruneReport> prune(const KnownLedger& known, const PruneOptions& options) {

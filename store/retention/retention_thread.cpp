@@ -24,8 +24,8 @@ namespace anel {
 FileNumbers WordIndexer::run(std::uint64_t first, const std::function<bool()>& should_continue) {
     FileNumbers finished;
     if (due_.empty()) return finished;
-    auto folders = open_folder_to_read(ledger_.folder);  // the retention thread reports any error
-    if (!folders || !open_inner_folders(*folders).value_or(false)) return finished;
+    const auto folders = DataFolder::open(ledger_.folder, Intent::inspect);  // the retention thread reports any error
+    if (!folders || !folders->anel.valid()) return finished;
     if (env().now() >= sweep_at_ && ledger_.manifest.is_sweep_due()) {
         sweep_at_ = env().now() + std::chrono::hours{1};
         if (const auto swept = sweep(*folders, first); !swept)
@@ -200,9 +200,9 @@ void RetentionThread::scan_if_due(const std::stop_token& stop) {
 }
 
 Result<void> RetentionThread::inspect(FolderReport& result) {
-    auto folders = ANEL_TRY(open_folder_to_read(ledger_.folder));
+    const auto folders = ANEL_TRY(DataFolder::open(ledger_.folder, Intent::inspect));
     result.disk = disk_space_at(folders.data);
-    if (!ANEL_TRY(open_inner_folders(folders))) return {};
+    if (!folders.anel.valid()) return {};
     times_ = times_of(folders);
     const auto inspected = health_.inspect(folders, inventory_, result);
     settings_ = result.settings;
@@ -235,8 +235,8 @@ Result<void> RetentionThread::update_manifest() {
 }
 
 Result<void> RetentionThread::update_inventory() {
-    auto folders = ANEL_TRY(open_folder_to_read(ledger_.folder));
-    if (!ANEL_TRY(open_inner_folders(folders))) return {};
+    const auto folders = ANEL_TRY(DataFolder::open(ledger_.folder, Intent::inspect));
+    if (!folders.anel.valid()) return {};
     const bool needs_sizes = settings_.retention.bytes != 0;
     if (inventory_gate_.opens({times_, needs_sizes}, Clock::now())) {
         if (auto updated = inventory_.update(folders, ledger_.manifest, needs_sizes); !updated) {
@@ -253,7 +253,7 @@ Result<void> RetentionThread::update_inventory() {
 
 void RetentionThread::examine(const FileNumbers& numbers) {
     if (numbers.empty()) return;
-    const auto folders = open_folder_to_read(ledger_.folder);
+    const auto folders = DataFolder::open(ledger_.folder, Intent::enter);
     if (!folders) return;  // the next scan reports the error
     for (const auto number : numbers) inventory_.examine(*folders, number);
 }

@@ -77,7 +77,7 @@ Result<void> check_named_file(const Folder& data, const std::string& name, const
 /// Fails like FolderReader::refresh(), or with `damaged` if the manifest is out of order.
 /// @param reader  a reader of the same folder
 ReadResult<std::vector<std::string>> find_stray_text(const std::filesystem::path& folder, FolderReader& reader) {
-    const auto folders = ANEL_TRY(open_folder_to_read(folder));
+    const auto folders = ANEL_TRY(DataFolder::open(folder, Intent::enter));
     const auto& data = folders.data;
     auto names = ANEL_TRY(data.names());
     std::ranges::sort(names);

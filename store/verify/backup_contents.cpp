@@ -14,7 +14,7 @@
 #include "common/protocol/certificate.hpp"
 #include "common/reading/source.hpp"
 #include "common/text/concat.hpp"
-#include "ring/ledger/markers.hpp"
+#include "ring/ledger/marker.hpp"
 #include "ring/transport/key_pair.hpp"
 #include "store/keys/shared_key_files.hpp"
 
@@ -133,7 +133,7 @@ Result<BackupContents::Files> list_side_files(const Folders& backup) {
 }
 
 Result<std::optional<BackupContents>> read_contents(const Folders& backup) {
-    const auto text = ANEL_TRY(text_of_file(backup.anel, name_of(Marker::backup)));
+    const auto text = ANEL_TRY(text_of_file(backup.anel, backup_contents_name));
     if (!text) return std::nullopt;
     BackupContents contents;
     contents.is_of_replica = !text->starts_with(non_replica_line);
@@ -166,17 +166,17 @@ Result<void> write_contents(const Folders& backup, const Folder& text, BackupCon
     }
     for (const auto& [name, file] : contents.side_files)
         list += std::format("side {} {} {}\n", file.bytes, file.crc, name);
-    return put_marker(backup, Marker::backup, with_checksum(list));
+    return Marker{backup.anel, backup_contents_name}.put(with_checksum(list));
 }
 
 Result<void> migrate_contents(const Folders& backup) {
-    const auto text = ANEL_TRY(text_of_file(backup.anel, name_of(Marker::backup))).value_or("");
+    const auto text = ANEL_TRY(text_of_file(backup.anel, backup_contents_name)).value_or("");
     auto list = text.substr(0, text.rfind("crc "));
     if (text != non_replica_line && (with_checksum(list) != text || list.find("\nreader") != list.npos)) return {};
     auto files = ANEL_TRY(list_side_files(backup));
     const auto readers = ANEL_TRY(list_readers(backup));
     for (const auto& reader : readers) list += line_of(reader, files[path_of(reader)]);
-    ANEL_TRY(replace_file(backup.anel, name_of(Marker::backup), with_checksum(list), "marker"));
+    ANEL_TRY(replace_file(backup.anel, backup_contents_name, with_checksum(list), "marker"));
     return {};
 }
 

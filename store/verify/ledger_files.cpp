@@ -1,8 +1,6 @@
 #include "store/verify/ledger_files.hpp"
 
-#include "ring/ledger/check_start.hpp"
 #include "ring/ledger/last_backup.hpp"
-#include "ring/ledger/markers.hpp"
 #include "ring/ledger/output_settings.hpp"
 #include "store/keys/shared_key_files.hpp"
 #include "store/read/erased_list.hpp"
@@ -25,12 +23,12 @@ Result<void> copy_backup_time(const Folders& from, const Folders& to) {
 
 }  // namespace
 
-Result<bool> may_be_of_replica(const Folders& folders) {
+Result<bool> may_be_of_replica(const DataFolder& folders) {
     const auto contents = ANEL_TRY(read_contents(folders));
-    return contents ? contents->is_of_replica : is_replica(folders);
+    return contents ? contents->is_of_replica : folders.is_replicated();
 }
 
-Result<void> copy_side_files(const Folders& from, const Folders& to, CopyPurpose purpose, Sequence end) {
+Result<void> copy_side_files(const DataFolder& from, const DataFolder& to, CopyPurpose purpose, Sequence end) {
     ANEL_TRY(copy_settings(from, to));
     ANEL_TRY(copy_erased(from, to, end));
     ANEL_TRY(copy_backup_time(from, to));
@@ -39,11 +37,11 @@ Result<void> copy_side_files(const Folders& from, const Folders& to, CopyPurpose
     if (purpose != CopyPurpose::adoption) ANEL_TRY(copy_shared_keys(from, to));
     // Omit named readers from a replica's backup. It will be restored on another machine, where their cursors would
     // never advance.
-    if (purpose != CopyPurpose::backup || !ANEL_TRY(is_replica(from))) {
+    if (purpose != CopyPurpose::backup || !from.is_replicated()) {
         ANEL_TRY(copy_readers(from, to, end, purpose == CopyPurpose::take_over));
     }
     if (purpose == CopyPurpose::adoption) return distrust_unverified(from, to, end);
-    return purpose == CopyPurpose::take_over ? copy_markers(from, to) : Result<void>{};
+    return purpose == CopyPurpose::take_over ? to.join_log(ANEL_TRY(from.role())) : Result<void>{};
 }
 
 }  // namespace anel

@@ -15,13 +15,14 @@
 // LedgerSnapshot and new_ledger.cpp write the ledger, the journal and the checkpoint themselves.
 #pragma once
 
+#include "ring/ledger/data_folder.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
 
 namespace anel {
 
 /// Whether this is a replica, or a backup that may have come from one.
 /// Fails like read_contents().
-Result<bool> may_be_of_replica(const Folders& folders);
+Result<bool> may_be_of_replica(const DataFolder& folders);
 
 /// Whether `name` is output.txt, a rotated file or an archive.
 [[nodiscard]] inline bool is_text_name(const std::string& name) { return name == output_name || rotated_number(name); }
@@ -37,6 +38,6 @@ enum class CopyPurpose {
 /// Fails with `disk_full`, `io_failed` or `sync_failed`, or like make_folder(). An adoption also fails like
 /// distrust_unverified().
 /// @param end  the last message in the copy
-Result<void> copy_side_files(const Folders& from, const Folders& to, CopyPurpose purpose, Sequence end);
+Result<void> copy_side_files(const DataFolder& from, const DataFolder& to, CopyPurpose purpose, Sequence end);
 
 }  // namespace anel

@@ -10,7 +10,6 @@
 #include "common/text/plural.hpp"
 #include "ring/core/ledger.hpp"
 #include "ring/ledger/check_start.hpp"
-#include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/output_writer.hpp"
 #include "ring/ledger/output/text_state.hpp"
 #include "ring/ledger/snapshot.hpp"
@@ -152,7 +151,7 @@ public:
 private:
     void check_identities() {
         const auto& identity = view_.file.identity();
-        report_.is_backup = has_marker(view_.folders, Marker::backup).value_or(false);
+        report_.is_backup = view_.folders.has_backup_files();
         report_.is_of_replica = report_.is_backup && may_be_of_replica(view_.folders).value_or(true);
         const bool is_fault = scope_ != VerifyScope::all_of_any_copy && !report_.is_backup;
         if (!same_file(view_.file.present(), identity.file)) {
@@ -176,7 +175,7 @@ private:
         if (checkpoint_ ? checkpoint_->mark == mark_ : !snapshot_.has_checkpoint()) return {};
         const auto damage = checkpoint_is_damaged(view_.folders).error();
         report_.add(
-            {.kind = FindingKind::sessions, .text = damage.cause, .hint = hint_for(view_.folders, damage.hint).text});
+            {.kind = FindingKind::sessions, .text = damage.cause, .hint = view_.folders.suited(damage.hint).text});
         return {};
     }
 
@@ -448,11 +447,9 @@ private:
     ReadAt read_ = output_.text();
 };
 
-VerifyReport concluded(VerifyReport report, const Result<void>& pass, const std::filesystem::path& folder) {
+VerifyReport concluded(VerifyReport report, const Result<void>& pass, const DataFolder& folder) {
     if (!pass) {
-        auto error = pass.error();
-        if (error.code == ErrorCode::ledger_damaged && error.hint.text.empty()) error.hint = hints::salvage(folder);
-        report.failure = with_hint_for(folder, std::move(error));
+        report.failure = with_repair_hint(folder, pass.error());
         report.add({.kind = FindingKind::damaged, .text = pass.error().cause, .hint = report.failure->hint.text});
     }
     report_bad_blocks(folder, report);
@@ -474,8 +471,14 @@ Result<VerifyReport> verify_ledger(const LedgerView& view, OutputReader& output,
         if (!pass && (pass.error().code == ErrorCode::try_again || pass.error().code == ErrorCode::unsupported))
             return std::unexpected{pass.error()};
         const auto explained = explain_findings(view, output, report);
-        return concluded(std::move(report), pass ? explained : pass, view.folders.path);
+        return concluded(std::move(report), pass ? explained : pass, view.folders);
     });
+}
+
+Error with_repair_hint(const DataFolder& folder, Error error) {
+    if (error.code == ErrorCode::ledger_damaged && error.hint.text.empty()) error.hint = hints::salvage(folder.path);
+    error.hint = folder.suited(std::move(error.hint));
+    return error;
 }
 
 Result<VerifyReport> verify_ledger(const std::filesystem::path& folder, VerifyScope scope, const Progress& progress) {
@@ -483,7 +486,7 @@ Result<VerifyReport> verify_ledger(const std::filesystem::path& folder, VerifySc
     if (opened) return verify_ledger(opened->view(), opened->output, scope, progress);
     const auto code = opened.error().code;
     if (code == ErrorCode::folder_unusable || code == ErrorCode::unsupported) return forward_error(opened);
-    return concluded({}, forward_error(opened), folder);
+    return concluded({}, forward_error(opened), ANEL_TRY(DataFolder::open(folder, Intent::enter)));
 }
 
 }  // namespace anel

@@ -111,6 +111,29 @@ struct VerifyReport {
         using enum FindingKind;
         return !has(output_missing, lost, changed, unchecked, index_lost, incomplete, damaged);
     }
+    /// Whether there is damage that can be fixed from the journal, or by removing what the ring did not write.
+    [[nodiscard]] bool needs_rewrite() const {
+        using enum FindingKind;
+        return has(differs, index_differs, word_index, file_extra, appended);
+    }
+    /// Whether the output can be rewritten without `--adopt`. The files must be the originals rather than copies, and
+    /// no older text may be missing. Writing past missing text would extend the file and hide the loss from later
+    /// checks.
+    [[nodiscard]] bool may_rewrite() const {
+        return !is_restored() && !has(FindingKind::output_missing, FindingKind::lost);
+    }
+    /// Whether there are problems that require `--adopt`.
+    [[nodiscard]] bool needs_adoption() const {
+        return !has_all_text() || is_restored() || has(FindingKind::sessions) ||
+               (has(FindingKind::unreadable) && !needs_rewrite());
+    }
+    /// Whether there are missing files, which the operator must put back, heal or give up.
+    [[nodiscard]] bool needs_operator() const { return has(FindingKind::file_missing); }
+    /// Whether an adoption leaves messages unreadable that another copy of the ledger may still have.
+    [[nodiscard]] bool gives_up_text() const {
+        using enum FindingKind;
+        return has(lost, changed, unchecked, index_lost);
+    }
 };
 
 enum class VerifyScope {
@@ -127,6 +150,9 @@ Result<VerifyReport> verify_ledger(const std::filesystem::path& folder, VerifySc
 /// @param from  the end of a round; the text before it is skipped unless it is still in the journal
 Result<VerifyReport> verify_ledger(const LedgerView& view, OutputReader& output, VerifyScope scope = VerifyScope::all,
                                    const Progress& progress = no_progress, const TextEnd& from = {});
+
+/// Gives an error about damage the hint that suits this folder.
+[[nodiscard]] Error with_repair_hint(const DataFolder& folder, Error error);
 
 /// Returns the enumerator's name.
 [[nodiscard]] std::string_view name_of(FindingKind kind);

@@ -7,7 +7,6 @@
 #include "common/files/io/bad_blocks.hpp"
 #include "common/reading/source.hpp"
 #include "common/text/plural.hpp"
-#include "ring/ledger/markers.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 #include "ring/ledger/output/removals.hpp"
 #include "store/search/word_index.hpp"
@@ -205,12 +204,11 @@ void report_discarded_text(const Folders& folders, VerifyReport& report) {
                                     (folders.path / discarded_folder).string())});
 }
 
-void report_bad_blocks(const std::filesystem::path& folder, VerifyReport& report) {
-    for (const auto& path : BadBlocks::take_files()) {
-        const auto error =
-            with_hint_for(folder, ledger_damaged(path + " has an unreadable block", hints::salvage(folder)).error());
-        report.add({.kind = FindingKind::unreadable, .text = error.cause, .hint = error.hint.text, .path = path});
-    }
+void report_bad_blocks(const DataFolder& folder, VerifyReport& report) {
+    const auto hint = folder.suited(hints::salvage(folder.path)).text;
+    for (const auto& path : BadBlocks::take_files())
+        report.add(
+            {.kind = FindingKind::unreadable, .text = path + " has an unreadable block", .hint = hint, .path = path});
 }
 
 void verify_word_indexes(const LedgerView& view, VerifyScope scope, const Progress& progress, VerifyReport& report) {

@@ -26,7 +26,7 @@ void report_discarded_text(const Folders& folders, VerifyReport& report);
 
 /// Reports the files in which verification has found a bad block. That is a fault even if the block held only zeros,
 /// because nodes do not read around it.
-void report_bad_blocks(const std::filesystem::path& folder, VerifyReport& report);
+void report_bad_blocks(const DataFolder& folder, VerifyReport& report);
 
 /// Compares each word index with the messages in its archive. Missing indexes are not reported.
 void verify_word_indexes(const LedgerView& view, VerifyScope scope, const Progress& progress, VerifyReport& report);

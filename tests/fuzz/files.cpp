@@ -32,8 +32,8 @@ constexpr LedgerId ledger{1};
 class DataFolder {
 public:
     DataFolder() {
-        auto opened = open_folder_to_read(path_);
-        require(opened && make_inner_folders(*opened).has_value(), "a folder for the files can be made");
+        auto opened = DataFolder::open(path_, Intent::enter);
+        require(opened && opened->make_ledger_folders().has_value(), "a folder for the files can be made");
         folders = std::move(*opened);
     }
     ~DataFolder() { std::filesystem::remove_all(path_); }

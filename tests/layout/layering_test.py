@@ -155,7 +155,8 @@ class Layering(unittest.TestCase):
         self.assertEqual(files_with(REPOSITORY, PRINTING_WORDS, ["store"]), [])
 
     def test_the_sample_command_compiles(self):
-        sample = re.search(r"(?s)```cpp\n(.*?)```", (REPOSITORY / "programs/README.md").read_text(encoding="utf-8"))[1]
+        sample = re.search(r"(?s)```cpp\n(.*?)```", (REPOSITORY / "store/README.md").read_text(encoding="utf-8"))[1]
+        self.assertLessEqual(sample.count("\n"), 25)
         subprocess.run(["g++", "-std=c++23", "-fsyntax-only", "-I.", "-Icommon/include", "-xc++", "-"],
                        input=sample, cwd=REPOSITORY, text=True, check=True)
 

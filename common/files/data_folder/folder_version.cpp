@@ -4,6 +4,7 @@
 
 #include <format>
 
+#include "common/files/data_folder/errors.hpp"
 #include "common/files/data_folder/file_header.hpp"
 #include "common/files/io/durable_file.hpp"
 #include "common/files/io/mapped_page.hpp"
@@ -71,12 +72,8 @@ Result<void> raise_ledger_version(const File& ledger) {
 Result<void> check_folder_version(const Folders& folders) {
     const auto start = read_ledger_start(folders, ledger_folder);
     ANEL_TRY(check_not_newer(start.version, folder_version, (folders.path / ".anel/ledger").string()));
-    const auto old = old_format_of(start);
-    if (!old) return {};
-    const auto name = folders.path.string();
-    if (old->has_current_layout && folders.data.find(".anel/backup"))
-        return older_format(name, std::format("run anel restore {} NEW_FOLDER, and back up into another folder", name));
-    return older_format(name, std::format("stop all nodes and run anel repair --adopt {}", name));
+    if (!old_format_of(start)) return {};
+    return older_format(folders.path.string(), hints::adopt(folders.path).text);
 }
 
 }  // namespace anel

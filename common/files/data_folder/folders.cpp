@@ -6,6 +6,7 @@
 #include <grp.h>
 #include <mntent.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -16,17 +17,19 @@
 #include <cstring>
 #include <format>
 #include <fstream>
+#include <set>
+#include <sstream>
 #include <string>
 #include <vector>
 
 #include "common/files/data_folder/errors.hpp"
-#include "common/files/data_folder/folder_version.hpp"
 #include "common/files/io/durable_file.hpp"
 #include "common/files/io/env.hpp"
 #include "common/files/io/mapped_page.hpp"
 #include "common/files/io/mount_root.hpp"
 #include "common/files/users/permission_scope.hpp"
 #include "common/files/users/privilege.hpp"
+#include "common/text/concat.hpp"
 
 namespace anel {
 namespace {
@@ -125,6 +128,33 @@ Result<void> check_parts(const Folders& folders) {
     return check_tree(folders, folders.path / ledger_folder, has_mounts);
 }
 
+/// Returns the ids of the visible processes that hold a lock on this file.
+std::set<std::uint64_t> holders_of(const Handle& locked) {
+    std::set<std::uint64_t> holders;
+    const auto status = locked.status();
+    if (!status) return holders;
+    const std::string file =
+        std::format("{:02x}:{:02x}:{}", ::major(status->device), ::minor(status->device), status->inode);
+    std::ifstream locks{"/proc/locks"};
+    // A line looks like "1: FLOCK  ADVISORY  READ 4711 08:01:131090 0 EOF". The process id (4711 here) is 0 if the
+    // process is in another container.
+    for (std::string line; std::getline(locks, line);) {
+        std::istringstream fields{line};
+        std::string number, kind, advisory, access, where;
+        std::uint64_t process = 0;
+        if (fields >> number >> kind >> advisory >> access >> process >> where && kind == "FLOCK" && where == file &&
+            process != 0) {
+            holders.insert(process);
+        }
+    }
+    return holders;
+}
+
+std::string describe_holders(const Handle& locked) {
+    const auto holders = holders_of(locked);
+    return holders.empty() ? "in another container" : std::format("process {}", join(holders, ", "));
+}
+
 }  // namespace
 
 std::unexpected<Error> unusable(std::string cause, Hint hint) {
@@ -137,51 +167,46 @@ bool is_on_share(const std::filesystem::path& path) {
     return ::statfs(reachable(path).c_str(), &system) == 0 && unfit_name(static_cast<long>(system.f_type)) != nullptr;
 }
 
-Result<Folders> open_data_folder(const std::filesystem::path& path, std::optional<long> magic, OldLedger old_ledger) {
-    ANEL_TRY(enter_data_folder(path));
-    const std::string name = path.string();
-    Folders folders{.path = path};
-    const auto data = Folder::open(path);
-    if (!data) {
-        switch (data.error().error_number) {
-            case ENOENT:
-                return unusable(std::format("data folder {} is missing: create it, or specify another folder", name));
-            case ENOTDIR:
-                return unusable(std::format("data folder {} is not a folder", name), "specify a folder instead");
-            case EACCES: return explain(folders, {}, EACCES);
-            default:
-                return unusable(std::format("cannot open data folder {}: {}", name, reason_of(data.error())),
-                                "check its path and its disk");
-        }
-    }
-    folders.data = *data;
-    const auto type = data->file_system_type();
-    const auto volume = data->volume();
-    if (!type || !volume) return unusable((type ? volume.error() : type.error()).cause, "check that it is mounted");
-    if (const char* kind = unfit_name(magic.value_or(*type))) {
-        return unusable(
-            std::format("data folder {} is on {}, where shared memory mappings and fsync cannot be relied on", name,
-                        kind),
-            "move it to a local file system (with Docker: a named volume)");
-    }
-    if (old_ledger == OldLedger::refuse || !old_format_of(folders)) ANEL_TRY(check_folder_version(folders));
-    if (data->find(mirror_state_name)) {
-        return unusable(
-            std::format("{} is the target of anel mirror, not a data folder", name),
-            std::format("specify another folder, or stop the mirror and remove {}/{}", name, mirror_state_name));
-    }
-    if (volume->is_read_only) return explain(folders, {}, EROFS);
-    if (const auto writable = data->check_access(".", W_OK | X_OK); !writable)
-        return explain(folders, writable.error(), writable.error().error_number);
-    ANEL_TRY(check_parts(folders));
-    return folders;
+Result<void> check_file_system_type(const Folders& folders, long magic) {
+    const char* kind = unfit_name(magic);
+    if (kind == nullptr) return {};
+    return unusable(std::format("data folder {} is on {}, where shared memory mappings and fsync cannot be relied on",
+                                folders.path.string(), kind),
+                    "move it to a local file system (with Docker: a named volume)");
 }
 
-Result<Folders> open_folder_to_read(const std::filesystem::path& path) {
-    ANEL_TRY(enter_data_folder(path));
-    auto data = Folder::open(path);
-    if (!data) return unusable(std::format("cannot open folder {}: {}", path.string(), reason_of(data.error())));
-    return Folders{.path = path, .data = std::move(*data)};
+Result<void> check_fit_for_node(const Folders& folders, bool writes) {
+    const auto type = folders.data.file_system_type();
+    const auto volume = folders.data.volume();
+    if (!type || !volume) return unusable((type ? volume.error() : type.error()).cause, "check that it is mounted");
+    ANEL_TRY(check_file_system_type(folders, *type));
+    if (writes && volume->is_read_only) return explain(folders, {}, EROFS);
+    if (const auto writable = folders.data.check_access(".", W_OK | X_OK); writes && !writable)
+        return explain(folders, writable.error(), writable.error().error_number);
+    return check_parts(folders);
+}
+
+Result<void> share_folder_lock(const Handle& locked, const Folders& folders) {
+    if (locked.lock(LockKind::shared) == Lock::busy) {
+        return unusable(std::format("anel repair or migrate is running in {} ({})", folders.path.string(),
+                                    describe_holders(locked)),
+                        "try again when it has finished; if another program has locked the folder, stop that program");
+    }
+    // It is safe to continue if the file system does not support locks, because a repair refuses to run there.
+    return {};
+}
+
+Result<void> take_exclusive_folder_lock(const Handle& locked, const Folders& folders) {
+    const auto lock = locked.lock(LockKind::exclusive);
+    if (lock == Lock::taken) return {};
+    const std::string where = folders.path.string();
+    if (lock == Lock::busy) {
+        return unusable(
+            std::format("a node, a repair or a migration is running in {} ({})", where, describe_holders(locked)),
+            "stop all nodes first, including paused ones, and any other program that has locked the folder");
+    }
+    return unusable(
+        std::format("cannot tell whether a node is running in {}: cannot lock it: {}", where, reason_of(lock.error())));
 }
 
 Result<Folder> make_folder(const Folders& folders, const Folder& parent, const std::string& name) {
@@ -199,21 +224,11 @@ Result<Folder> make_folder(const Folders& folders, const Folder& parent, const s
     return folder;
 }
 
-Result<void> make_inner_folders(Folders& folders, const char* name) {
-    folders.anel = ANEL_TRY(make_folder(folders, folders.data, name));
-    folders.journal = ANEL_TRY(make_folder(folders, folders.anel, "journal"));
-    folders.checkpoint = ANEL_TRY(make_folder(folders, folders.anel, "checkpoint"));
+Result<void> open_inner_folders(Folders& folders) {
+    folders.anel = ANEL_TRY(open_folder(folders.data, ledger_folder));
+    folders.journal = ANEL_TRY(open_folder(folders.anel, "journal"));
+    folders.checkpoint = ANEL_TRY(open_folder(folders.anel, "checkpoint"));
     return {};
-}
-
-Result<bool> open_inner_folders(Folders& folders) {
-    auto anel = ANEL_TRY(open_folder(folders.data, ledger_folder));
-    if (!anel.valid()) return false;
-    folders.anel = std::move(anel);
-    for (const auto& [into, name] : {std::pair{&folders.journal, "journal"}, {&folders.checkpoint, "checkpoint"}}) {
-        *into = ANEL_TRY(open_folder(folders.anel, name));
-    }
-    return true;
 }
 
 Result<void> void_unfinished_ledger(const Folders& folders) {

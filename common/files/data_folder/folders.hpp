@@ -1,8 +1,8 @@
-// Opens the data folder, and checks that it is accessible and on a supported file system.
+// The folders of a ledger, their locks, and the checks that they are accessible and on a supported file system. To open
+// them, use DataFolder (ring/ledger/data_folder.hpp).
 #pragma once
 
 #include <filesystem>
-#include <optional>
 
 #include "common/files/io/folder.hpp"
 
@@ -12,9 +12,6 @@ namespace anel {
 inline constexpr const char* ledger_folder = ".anel";
 /// The folder in which a repair builds the replacement ledger.
 inline constexpr const char* unfinished_ledger = ".anel.new";
-
-/// The file that marks a folder as the target of `anel mirror`.
-inline constexpr const char* mirror_state_name = ".anel-mirror";
 
 /// The folders of one ledger.
 struct Folders {
@@ -36,30 +33,33 @@ struct Folders {
 /// LedgerFile::open() reports any other problem with the ledger file.
 Result<void> check_folder_version(const Folders& folders);
 
-enum class OldLedger { refuse, allow };
+/// Fails with `folder_unusable` unless the file system is supported, and the ledger has no links or mounts.
+/// @param writes  whether this process must also be able to write to the folder
+Result<void> check_fit_for_node(const Folders& folders, bool writes);
+/// The first of those checks, for the type that statfs reports.
+Result<void> check_file_system_type(const Folders& folders, long magic);
 
-/// Opens the data folder. Fails with `folder_unusable` or an error from check_folder_version().
-/// @param magic  for tests: the file system type to assume instead of what statfs reports
-Result<Folders> open_data_folder(const std::filesystem::path& path, std::optional<long> magic,
-                                 OldLedger old_ledger = OldLedger::refuse);
+// Prevents repairs and nodes from running at the same time. Each node holds a shared lock on the data folder, and a
+// repair holds an exclusive lock.
+// Locking never blocks. On a conflict, the error identifies the holder. The kernel releases the lock when its process
+// exits for any reason, but a paused process keeps it. This matters for `anel repair --adopt`: a paused node that
+// resumed after the repair would overwrite the new ledger's first messages.
 
-/// Opens `.anel` and its subfolders, durably creating any that are missing.
-/// Fails like make_folder().
-/// @param name  the folder to use instead of `.anel`
-Result<void> make_inner_folders(Folders& folders, const char* name = ledger_folder);
+/// Holds the shared lock for as long as `locked` is open. Fails with `folder_unusable` while a repair is running.
+Result<void> share_folder_lock(const Handle& locked, const Folders& folders);
 
-/// Opens the data folder for reading only.
-/// Fails with `folder_unusable`.
-Result<Folders> open_folder_to_read(const std::filesystem::path& path);
+/// Holds the exclusive lock for as long as `locked` is open. On a conflict, fails with `folder_unusable` and lists the
+/// holders.
+Result<void> take_exclusive_folder_lock(const Handle& locked, const Folders& folders);
 
 /// Opens a subfolder, creating it durably if it is missing.
 /// Fails with `disk_full`, `io_failed` or `sync_failed`, with `folder_unusable` if the parent is not writable, or with
 /// `modified_externally` if the new folder is removed right away.
 Result<Folder> make_folder(const Folders& folders, const Folder& parent, const std::string& name);
 
-/// Opens `.anel` and its existing subfolders. Returns false if `.anel` does not exist.
+/// Opens `.anel` and its subfolders. Those that do not exist get an invalid handle.
 /// Fails with `io_failed`.
-Result<bool> open_inner_folders(Folders& folders);
+Result<void> open_inner_folders(Folders& folders);
 
 /// Invalidates the partial ledger left by an interrupted repair, by durably deleting `.anel.new/ledger`. A node calls
 /// this before writing to the old ledger again, so that the partial ledger is never mistaken for the current one.

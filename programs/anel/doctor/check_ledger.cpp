@@ -10,9 +10,8 @@ namespace {
 /// folder is unreadable, which check_volume() reports.
 std::optional<Mismatch> mismatch_in(const std::string& data, const std::string& name,
                                     std::optional<LedgerId> on_servers) {
-    auto folders = open_folder_to_read(data);
-    if (!folders || !open_inner_folders(*folders).value_or(false)) return std::nullopt;
-    const auto file = LedgerFile::open(*folders, false);
+    const auto folders = DataFolder::open(data, Intent::inspect);
+    const auto file = folders ? LedgerFile::open(*folders, false) : std::nullopt;
     if (!file || !*file) return std::nullopt;
     return mismatch_of(*folders, (*file)->identity().id, name, on_servers).value_or(std::nullopt);
 }

@@ -15,7 +15,6 @@
 #include "programs/anel/status/ask_nodes.hpp"
 #include "programs/shared/settings/own_address.hpp"
 #include "ring/core/version.hpp"
-#include "ring/ledger/markers.hpp"
 #include "store/keys/key_files.hpp"
 
 namespace anel::command::doctor {
@@ -110,8 +109,8 @@ Finding check_versions(const std::vector<NodeAnswer>& answers) {
 /// unreadable, because check_volume() reports those cases.
 std::optional<Finding> check_client_keys(const Settings& settings, const std::string& listens_at) {
     const auto& data = settings.data;
-    auto folders = open_folder_to_read(data);
-    if (!folders || !open_inner_folders(*folders).value_or(false)) return std::nullopt;
+    const auto folders = DataFolder::open(data, Intent::inspect);
+    if (!folders || !folders->anel.valid()) return std::nullopt;
     const auto clients = client_files(*folders);
     if (!clients)
         return Finding{Level::warn, "client keys", data, "all clients are rejected: " + clients.error().message()};
@@ -137,19 +136,16 @@ std::optional<Finding> check_client_keys(const Settings& settings, const std::st
                        : "none, so clients on other machines are refused; create a key with anel key new"};
 }
 
+/// The advertised address matters only if `bind` is unset.
+Result<std::string> advertised_host(const Settings& settings) {
+    return settings.advertise.empty() ? "127.0.0.1" : resolve_host(settings.advertise);
+}
+
 /// Checks that each of this node's ports is either free or used by a node of the same ring.
 /// @param running  the name of that node, if it is already running
-Findings check_ports(const Settings& settings, const std::optional<std::string>& running) {
-    // The advertised address matters only if `bind` is unset.
-    const Result<std::string> host = settings.advertise.empty() ? "127.0.0.1" : resolve_host(settings.advertise);
-    if (!host) {
-        return {{Level::fail, "own name", settings.advertise,
-                 host.error().message() + ": correct ANEL_ADVERTISE, or make the name resolvable"}};
-    }
+Findings check_ports(const Settings& settings, const std::string& listens_at,
+                     const std::optional<std::string>& running) {
     Findings findings;
-    if (const auto fits = check_advertise(settings, *host); !fits) {
-        findings.push_back({Level::fail, "own name", settings.advertise, fits.error().message()});
-    }
     const auto check = [&](const std::string& what, const std::string& at, std::uint16_t port) {
         if (port == 0) return;  // the node picks a free port
         const auto where = to_text({at, port});
@@ -165,11 +161,25 @@ Findings check_ports(const Settings& settings, const std::optional<std::string>&
                              problem)});
         }
     };
-    const auto listens_at = bind_host_of(settings, *host);
     check("client port", listens_at, settings.port);
     check("cluster port", listens_at, settings.cluster_port);
     check("http port", settings.http_bind, settings.http_port);
     check("feed port", listens_at, settings.feed_port);
+    return findings;
+}
+
+Findings check_node(const Settings& settings, const std::optional<std::string>& running) {
+    const auto host = advertised_host(settings);
+    if (!host) {
+        return {{Level::fail, "own name", settings.advertise,
+                 host.error().message() + ": correct ANEL_ADVERTISE, or make the name resolvable"}};
+    }
+    Findings findings;
+    if (const auto fits = check_advertise(settings, *host); !fits) {
+        findings.push_back({Level::fail, "own name", settings.advertise, fits.error().message()});
+    }
+    const auto listens_at = bind_host_of(settings, *host);
+    findings.append_range(check_ports(settings, listens_at, running));
     if (auto keys = check_client_keys(settings, listens_at)) findings.push_back(std::move(*keys));
     const auto& links = settings.link_ports;
     if (links.first != 0 && links.last - links.first + 1U < link_ports_per_node) {
@@ -191,12 +201,12 @@ Findings check_network(const std::vector<Settings>& nodes, const std::vector<std
     // In a multi-machine ring, the node's id and its peers are known only if the local node has responded.
     const bool knows_all = settings.ledger.empty() || running.is_from_own_node;
     const auto name = [&](NodeId node) { return knows_all ? std::format("node {}", node.value) : "this node"; };
-    auto findings = check_ports(settings, running.own ? std::optional{name(*running.own)} : std::nullopt);
+    auto findings = check_node(settings, running.own ? std::optional{name(*running.own)} : std::nullopt);
     for (const auto& other : std::span{nodes}.subspan(1)) {
         const bool runs = other.id && living.contains(*other.id);
-        for (auto& one : check_ports(other, runs ? std::optional{name(*other.id)} : std::nullopt)) {
-            if (one.what.ends_with(" port")) findings.push_back(std::move(one));
-        }
+        const auto user = runs ? std::optional{name(*other.id)} : std::nullopt;
+        if (const auto host = advertised_host(other))
+            findings.append_range(check_ports(other, bind_host_of(other, *host), user));
     }
     std::uint64_t expected = settings.nodes_expected;
     for (std::size_t index = 0; const auto& [node, at] : living) {

@@ -104,7 +104,7 @@ Finding ledger_in(const std::string& folder, const Settings& settings) {
     // A replica requires ANEL_LEDGER. If a node is already running on the folder, it must have that setting, so do not
     // report an error just because our own environment lacks it.
     const bool lacks_log = settings.ledger.empty() && !RegisterFiles::has_node(folder);
-    for (const auto& checked : {lacks_log ? check_is_no_replica(opened->folders) : Result<void>{},
+    for (const auto& checked : {opened->folders.allows(lacks_log ? Intent::run : Intent::replicate),
                                 check_start(opened->folders, opened->file, opened->mark, opened->output)}) {
         if (checked) continue;
         if (!settings.ledger.empty() && checked.error().code == ErrorCode::modified_externally &&
@@ -126,22 +126,22 @@ Finding ledger_in(const std::string& folder, const Settings& settings) {
 }  // namespace
 
 Finding check_file_system(const std::string& folder) {
-    const auto folders = open_data_folder(folder, std::nullopt);
+    const auto folders = DataFolder::open(folder, Intent::fill);
     return folders ? probe_file_system(folder, *folders)
                    : Finding{Level::fail, "volume", folder, folders.error().message()};
 }
 
 Findings check_volume(const Settings& settings) {
     const auto& folder = settings.data;
-    auto folders = open_data_folder(folder, std::nullopt);
+    auto folders = DataFolder::open(folder, Intent::fill);
     if (!folders) return {{Level::fail, "volume", folder, folders.error().message()}};
     Findings findings{kind_of(folder, *folders), free_space_of(folder, *folders, settings),
                       probe_file_system(folder, *folders)};
     if (const auto risk = power_cut_risk(folder); !risk.empty())
         findings.push_back({Level::warn, "power cut", folder, risk});
-    const auto inner = open_inner_folders(*folders);
+    const auto inner = folders->reload();
     if (!inner) findings.push_back({Level::fail, "ledger", folder, inner.error().message()});
-    else if (!*inner) findings.push_back(without_ledger(folder, *folders));
+    else if (!folders->anel.valid() && !folders->is_closed()) findings.push_back(without_ledger(folder, *folders));
     else findings.push_back(ledger_in(folder, settings));
     return findings;
 }

@@ -5,7 +5,6 @@
 #include <filesystem>
 #include <format>
 
-#include "common/files/data_folder/folders.hpp"
 #include "common/files/io/durable_file.hpp"
 #include "common/files/users/privilege.hpp"
 #include "programs/anel/verify/verify.hpp"
@@ -27,12 +26,12 @@ inline bool is_audit_target(const std::filesystem::path& target) {
 }
 
 /// Fails with `bad_configuration` unless the folder is new or empty. Also fails like add_target_folder().
-inline Result<Folders> make_audit_target(const std::filesystem::path& target) {
+inline Result<DataFolder> make_audit_target(const std::filesystem::path& target) {
     ANEL_TRY(add_target_folder(target));
     if (const auto created = Folder::create(target); !created)
         return failure(ErrorCode::bad_configuration,
                        std::format("{}: {}", target.string(), reason_of(created.error())));
-    auto folders = ANEL_TRY(open_folder_to_read(target));
+    auto folders = ANEL_TRY(DataFolder::open(target, Intent::enter));
     // A killed export leaves hidden files, which the next one deletes. A record says nothing without its rows.
     const auto is_no_content = [](const std::string& name) {
         return is_placeholder(name) || is_hidden_name(name) || name == export_record_name;

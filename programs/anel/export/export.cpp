@@ -22,8 +22,8 @@
 #include "programs/anel/commands.hpp"
 #include "programs/anel/export/audit_target.hpp"
 #include "programs/anel/export/options.hpp"
-#include "programs/anel/support/moved_folder.hpp"
 #include "programs/anel/support/progress_line.hpp"
+#include "programs/anel/support/this_machine.hpp"
 #include "programs/shared/cli/console.hpp"
 #include "programs/shared/cli/print_json.hpp"
 #include "ring/ledger/output_settings.hpp"
@@ -327,8 +327,9 @@ int export_rows(const ExportFlags& flags) {
     }
     const auto filter = choose_filter(flags.filter);
     if (!filter) return fail("export", filter.error());
-    if (const auto folder = open_folder_to_read(flags.folder); !folder) return fail("export", folder.error());
-    warn_if_moved("export", flags.folder);
+    if (const auto folder = DataFolder::open(flags.folder, Intent::read); !folder)
+        return fail("export", folder.error());
+    print_notice("export", flags.folder);
     FileWatch arrivals;
     watch_file(arrivals, flags.folder, IN_CREATE | IN_MOVED_TO);
     restrict_umask_to(flags.folder);

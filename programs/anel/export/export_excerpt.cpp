@@ -12,6 +12,7 @@
 #include "programs/anel/export/options.hpp"
 #include "programs/anel/support/progress_line.hpp"
 #include "programs/anel/support/read_exit_code.hpp"
+#include "programs/anel/support/this_machine.hpp"
 #include "programs/anel/support/time_text.hpp"
 #include "programs/shared/cli/console.hpp"
 #include "store/read/folder_reader.hpp"
@@ -171,7 +172,9 @@ int copy_and_audit(const ExcerptRequest& request) {
 int export_excerpt(const ExportFlags& flags) {
     const auto period = choose_period(flags.since, flags.until);
     if (!period) return fail("export", period.error());
-    if (const auto folder = open_folder_to_read(flags.folder); !folder) return fail("export", folder.error());
+    if (const auto folder = DataFolder::open(flags.folder, Intent::read); !folder)
+        return fail("export", folder.error());
+    print_notice("export", flags.folder);
     restrict_umask_to(flags.folder);
     return copy_and_audit({.folder = flags.folder, .heads = *flags.heads, .target = flags.target, .period = *period});
 }

@@ -15,6 +15,7 @@
 #include "programs/anel/support/await_head.hpp"
 #include "programs/anel/support/progress_line.hpp"
 #include "programs/anel/support/read_exit_code.hpp"
+#include "programs/anel/support/this_machine.hpp"
 #include "programs/anel/support/time_text.hpp"
 #include "programs/anel/verify/report.hpp"
 #include "store/signing/audit_paths.hpp"
@@ -37,7 +38,8 @@ Result<ReportRequest> choose_report(const ExportFlags& flags) {
     for (const auto& [field, values] : filter.conditions) {
         if (!flags.csv) columns.push_back(field);
     }
-    ANEL_TRY(open_folder_to_read(flags.folder));
+    ANEL_TRY(DataFolder::open(flags.folder, Intent::read));
+    print_notice("export", flags.folder);
     restrict_umask_to(flags.folder);
     auto log = ANEL_TRY(open_source({flags.folder}, ""));
     return ReportRequest{flags, period, std::move(filter), std::move(columns), std::move(log)};

@@ -26,10 +26,8 @@
 #include "programs/anel/support/this_machine.hpp"
 #include "programs/shared/cli/console.hpp"
 #include "programs/shared/cli/print_json.hpp"
-#include "ring/ledger/check_start.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "store/read/folder_reader.hpp"
-#include "store/read/read_only_backup.hpp"
 #include "store/read/reader_names.hpp"
 
 namespace anel::command {
@@ -89,9 +87,9 @@ Result<Folder> write_for_client(const std::string& path, const Certificate& cert
 }
 
 /// Returns the shared keys if the folder belongs to a replicated ring.
-Result<std::optional<KeySet>> ring_keys_of(const Folders& folders) {
+Result<std::optional<KeySet>> ring_keys_of(const DataFolder& folders) {
     if (auto shared = ANEL_TRY(read_shared_keys(folders))) return std::move(shared->set);
-    if (!ANEL_TRY(is_replica(folders))) return std::nullopt;
+    if (!folders.is_replicated()) return std::nullopt;
     return refusal(std::format("{} belongs to a ring on several machines, but has not received its keys yet",
                                folders.path.string()),
                    "start its node");
@@ -156,9 +154,8 @@ void print_same_sender(std::FILE* to, const std::vector<ClientFile>& others, con
 Result<int> make_key(const KeyOptions& options) {
     auto certificate = ANEL_TRY(make_certificate(options));
     const Certificate public_part{certificate.public_key, {}, certificate.metadata};
-    auto folders = ANEL_TRY(open_data_folder(options.data, std::nullopt));
+    auto folders = ANEL_TRY(DataFolder::open(options.data, Intent::add_key));
     folders.anel = ANEL_TRY(make_folder(folders, folders.data, ledger_folder));
-    ANEL_TRY(check_not_backup(folders));
     auto ring = ANEL_TRY(ring_keys_of(folders));
     if (ring) ring = ANEL_TRY(with_waiting_changes(folders, *ring));
     certificate.metadata["server"] = ANEL_TRY(server_key_of(folders, ring));
@@ -185,7 +182,7 @@ Result<int> make_key(const KeyOptions& options) {
     if (is_first) std::print(to, "This is the first key: the ring now accepts only clients with a key.\n");
     print_same_sender(to, others, ANEL_TRY(rights_of(certificate, options.name)));
     if (ring) print_holders(to, *added);
-    if (!folders.anel.has("ledger").value_or(true)) {
+    if (!folders.has_ledger()) {
         std::print(to,
                    "There is no ledger in {} yet. The key will apply to the ring that starts there, unless it is a "
                    "replicated ring that has used keys before.\n",
@@ -281,8 +278,7 @@ void warn_of_orphaned_readers(const Folders& folders, const std::vector<ClientFi
     }
 }
 
-Result<int> remove_key(const Folders& folders, const KeyOptions& options) {
-    ANEL_TRY(check_not_backup(folders));
+Result<int> remove_key(const DataFolder& folders, const KeyOptions& options) {
     const auto all = ANEL_TRY(client_files(folders));
     // Skip name validation for an existing key, so that a manually added file with an invalid name can still be
     // revoked.
@@ -319,20 +315,22 @@ Result<int> remove_key(const Folders& folders, const KeyOptions& options) {
 Result<int> do_action(KeyOptions options) {
     // `list` has no NAME argument, so its first argument is the data folder.
     if (options.action == "list" && options.data.empty()) std::swap(options.name, options.data);
+    if ((options.action == "list") != options.name.empty()) {
+        return refusal("new and remove require a client NAME; list does not accept one");
+    }
+    if (options.json && options.action != "list") return refusal("--json applies only to anel key list");
     if (options.data.empty()) {
-        options.data = default_data_folder();
+        options.data = options.action == "list" ? default_data_folder() : ANEL_TRY(folder_to_change("key", {}));
         // A key created in the wrong folder would leave the ring open while the user believes that it is protected.
         if (std::error_code ignored; options.data == "." && !std::filesystem::exists(ledger_folder, ignored))
             return refusal("this folder has no ledger",
                            "specify the ring's data folder after the other arguments, or in ANEL_DATA");
     }
-    if ((options.action == "list") != options.name.empty()) {
-        return refusal("new and remove require a client NAME; list does not accept one");
-    }
-    if (options.json && options.action != "list") return refusal("--json applies only to anel key list");
     if (options.action == "new") return make_key(options);
-    const auto folders = ANEL_TRY(open_key_folders(options.data));
-    return options.action == "list" ? list_keys(folders, options) : remove_key(folders, options);
+    if (options.action == "remove")
+        return remove_key(ANEL_TRY(open_key_folders(options.data, Intent::configure)), options);
+    print_notice("key", options.data);
+    return list_keys(ANEL_TRY(open_key_folders(options.data)), options);
 }
 
 int run(const KeyOptions& options) {

@@ -15,9 +15,9 @@
 #include "programs/anel/read/sink.hpp"
 #include "programs/anel/read/start.hpp"
 #include "programs/anel/read/stopping.hpp"
-#include "programs/anel/support/moved_folder.hpp"
 #include "programs/anel/support/progress_line.hpp"
 #include "programs/anel/support/read_exit_code.hpp"
+#include "programs/anel/support/this_machine.hpp"
 #include "programs/shared/cli/console.hpp"
 #include "programs/shared/cli/print_json.hpp"
 #include "programs/shared/cli/shell_command.hpp"
@@ -197,7 +197,7 @@ int print_position(const ReadOptions& options) {
     } else {
         std::print("{} {} {}\n", bounds.oldest.value, bounds.end.value, cursor);
     }
-    if (options.folder) warn_if_moved(options.command, *options.folder);
+    if (options.folder) print_notice(options.command, *options.folder);
     return exit_success;
 }
 
@@ -212,7 +212,7 @@ public:
         progress_.clear();
         if (auto closed = position_.close(); !closed && (read || is_stop(read.error()))) read = std::move(closed);
         if (!read && !is_stop(read.error())) return report_read_error(options_, read.error(), examined_.has_value());
-        if (options_.folder) warn_if_moved(options_.command, *options_.folder);
+        if (options_.folder) print_notice(options_.command, *options_.folder);
         if (!read && has_lost_reader()) std::raise(SIGPIPE);  // the next write would raise it anyway
         if (!read && !options_.is_open_ended()) return fail(options_.command, stopped_text, exit_incomplete);
         return options_.only_counts && examined_ && quota_.messages() == 0 ? exit_incomplete : exit_code_;
@@ -328,7 +328,7 @@ private:
             // marked as moved. In both cases, read once more before stopping.
             if (is_over && std::exchange(was_over, true)) break;
             const bool is_idle = selection.follow && options_.folder && examined_->sequence == reached;
-            if (is_idle && std::exchange(is_moved, was_moved(*options_.folder))) {
+            if (is_idle && std::exchange(is_moved, DataFolder::was_moved(*options_.folder))) {
                 exit_code_ = exit_incomplete;
                 break;
             }

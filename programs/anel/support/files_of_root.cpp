@@ -5,18 +5,16 @@
 #include "common/files/data_folder/folder_version.hpp"
 #include "common/files/users/privilege.hpp"
 #include "programs/anel/support/this_machine.hpp"
-#include "ring/ledger/markers.hpp"
 
 namespace anel::command {
 namespace {
 
 std::optional<RingFiles> ring_files_in(const std::filesystem::path& folder) {
-    const auto folders = open_folder_to_read(folder);
+    const auto folders = DataFolder::open(folder, Intent::enter);
     if (!folders || (!check_folder_version(*folders) && !old_format_of(*folders))) return std::nullopt;
     return RingFiles{
         .data = folders->data,
-        .is_of_ring =
-            [](std::string_view name) { return is_name_of_ring(name) || name == name_of(Marker::unfinished); },
+        .is_of_ring = [](std::string_view name) { return is_name_of_ring(name) || DataFolder::marks_filling(name); },
         .heir = [folder] { return package_nodes_of(folder).empty() ? nullptr : "anel"; }};
 }
 

@@ -5,14 +5,16 @@
 #include <algorithm>
 #include <cerrno>
 #include <format>
+#include <functional>
 #include <sstream>
 
+#include "common/base/print_error.hpp"
 #include "common/base/try.hpp"
-#include "common/files/data_folder/folders.hpp"
 #include "common/files/users/privilege.hpp"
 #include "common/os/address.hpp"
 #include "common/protocol/endpoint.hpp"
 #include "common/protocol/limits.hpp"
+#include "common/text/concat.hpp"
 #include "common/text/lines.hpp"
 #include "programs/shared/cli/console.hpp"
 #include "ring/ledger/key_announcement.hpp"
@@ -27,6 +29,19 @@ namespace fs = std::filesystem;
 constexpr auto package_settings = "/etc/anel/aneld.env";
 
 bool path_exists(const fs::path& path) { return callers_file_status(path).has_value(); }
+
+bool is_same_folder(const fs::path& one, const fs::path& other) {
+    const auto first = callers_file_status(one);
+    const auto second = callers_file_status(other);
+    return one == other || (first && second && first->is_same_as(*second));
+}
+
+/// If we may not enter the folder, two links show that it has no subfolder, as after the package's installation.
+bool may_have_log(const fs::path& folder) {
+    const auto ledger = callers_file_status(folder / ledger_folder);
+    if (ledger || ledger.error().error_number != EACCES) return ledger.has_value();
+    return folder != "." && callers_file_status(folder).value_or(FileStatus{}).link_count != 2;
+}
 
 /// Adds the NAME=VALUE lines from a systemd environment file.
 Variables with_file(Variables variables, const fs::path& path) {
@@ -63,18 +78,40 @@ bool has_default_ring() {
     return anel || (anel.error().error_number == EACCES && folder != ".");  // a shared_data that we may not enter
 }
 
-Result<std::string> default_folder_to_change() {
-    auto folder = default_data_folder();
-    if (!variable("ANEL_DATA").empty() || fs::path{folder}.is_absolute()) return folder;  // explicitly configured
-    return check_is_of_ring(std::move(folder));
+Result<std::string> folder_to_change(const char* command, const std::string& given) {
+    if (!given.empty()) return given;
+    if (!variable("ANEL_DATA").empty()) return default_data_folder();
+    std::vector<std::string> candidates{default_data_folder()};
+    const auto consider = [&](const std::string& folder) {
+        if (may_have_log(folder) && std::ranges::none_of(candidates, std::bind_front(is_same_folder, folder)))
+            candidates.push_back(folder);
+    };
+    consider(".");
+    if (path_exists(package_settings)) consider(package_variables()["ANEL_DATA"]);
+    for (auto& node : package_nodes()) consider(node["ANEL_DATA"]);
+    if (candidates.size() > 1) {
+        return failure(
+            ErrorCode::bad_configuration,
+            std::format("nothing was changed, because more than one log could be meant ({})", join(candidates, ", ")),
+            "specify the data folder, or set ANEL_DATA");
+    }
+    if (command != nullptr && has_default_ring())
+        print_error("anel {}: using the data folder {}\n", command, printable(candidates.front()));
+    return candidates.front();
 }
 
-Result<std::string> check_is_of_ring(std::string folder) {
-    const auto opened = ANEL_TRY(open_folder_to_read(folder));
+void print_notice(const char* command, const fs::path& folder, Intent intent) {
+    const auto opened = DataFolder::open(folder, Intent::enter);
+    if (const auto notice = opened && opened->allows(intent) ? opened->notice(intent) : ""; !notice.empty())
+        print_error("anel {}: {}\n", command, printable(notice));
+}
+
+Result<void> check_is_of_ring(const std::string& folder) {
+    const auto opened = ANEL_TRY(DataFolder::open(folder, Intent::enter));
     auto names = ANEL_TRY(opened.data.names());
     std::erase_if(names, std::not_fn(is_name_of_ring));
     const bool had_ring = std::ranges::any_of(names, [](const auto& name) { return name.starts_with(ledger_folder); });
-    if (had_ring || (names.empty() && folder != ".")) return folder;
+    if (had_ring || (names.empty() && folder != ".")) return {};
     return failure(ErrorCode::bad_configuration,
                    std::format("{} has no ledger, so nothing was changed", folder == "." ? "this folder" : folder),
                    "specify the ring's data folder after the command");
@@ -95,11 +132,7 @@ std::vector<Variables> package_nodes() {
 
 std::vector<Variables> package_nodes_of(const fs::path& folder) {
     auto nodes = package_nodes();
-    const auto wanted = callers_file_status(folder);
-    std::erase_if(nodes, [&](Variables& node) {
-        const auto own = callers_file_status(node["ANEL_DATA"]);
-        return node["ANEL_DATA"] != folder && !(own && wanted && own->is_same_as(*wanted));
-    });
+    std::erase_if(nodes, [&](Variables& node) { return !is_same_folder(node["ANEL_DATA"], folder); });
     return nodes;
 }
 

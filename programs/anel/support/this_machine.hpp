@@ -10,6 +10,7 @@
 #include "common/base/result.hpp"
 #include "programs/shared/cli/command.hpp"
 #include "programs/shared/settings/settings.hpp"
+#include "ring/ledger/data_folder.hpp"
 
 namespace anel::command {
 
@@ -22,12 +23,16 @@ inline constexpr auto default_folder_help = "default: ANEL_DATA, shared_data, th
 /// Whether default_data_folder() stands for a ring, because it was configured or has a ledger. Only if it does not may a
 /// command try the demo's ports.
 [[nodiscard]] bool has_default_ring();
-/// Like default_data_folder(), for commands that adopt output.txt. Fails with `bad_configuration` if the
-/// folder was guessed and has no ledger, because the file may belong to another program.
-/// Fails with `folder_unusable` or `io_failed` if the guessed folder cannot be opened or listed.
-Result<std::string> default_folder_to_change();
-/// Returns a guessed folder, or fails like default_folder_to_change().
-Result<std::string> check_is_of_ring(std::string folder);
+/// Returns the folder that the user has `given`, or else the default one, for a command that changes something. Fails with
+/// `bad_configuration` if another folder with a log could be meant.
+/// @param command  says on standard error which log it has chosen; null keeps quiet
+Result<std::string> folder_to_change(const char* command, const std::string& given);
+/// Fails with `bad_configuration` if a guessed folder has no ledger, because its output.txt may belong to another program.
+/// Fails with `folder_unusable` or `io_failed` if it cannot be opened or listed.
+Result<void> check_is_of_ring(const std::string& folder);
+
+/// Prints what the user must know about this kind of folder, if anything (see DataFolder::notice()).
+void print_notice(const char* command, const std::filesystem::path& folder, Intent intent = Intent::read);
 
 /// Returns the environment that systemd gives each node of the Debian package. The result is empty if the package is
 /// not installed.

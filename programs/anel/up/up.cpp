@@ -128,9 +128,8 @@ void set_pace(UpOptions& options) {
 
 /// Reads only the ledger's header, because output.txt may still need a repair.
 std::optional<OutputFormat> format_of_ledger(const std::filesystem::path& folder) {
-    auto folders = open_folder_to_read(folder);
-    if (!folders || !open_inner_folders(*folders).value_or(false)) return std::nullopt;
-    const auto file = LedgerFile::open(*folders, false);
+    const auto folders = DataFolder::open(folder, Intent::inspect);
+    const auto file = folders ? LedgerFile::open(*folders, false) : std::nullopt;
     return file && *file ? std::optional{(*file)->identity().format} : std::nullopt;
 }
 
@@ -161,7 +160,7 @@ Result<void> prepare(UpOptions& options) {
     std::error_code error;
     ring.data = std::filesystem::absolute(options.data, error);
     ANEL_TRY(enter_data_folder(ring.data));
-    if (const auto folders = open_folder_to_read(ring.data)) ANEL_TRY(check_folder_version(*folders));
+    if (const auto folders = DataFolder::open(ring.data, Intent::enter)) ANEL_TRY(check_folder_version(*folders));
     ANEL_TRY(choose_format(options));
     if (!find_file(ring.data).value_or(FileStatus{}).is_folder()) {
         if (const auto created = Folder::create_all(ring.data); !created)
@@ -178,8 +177,8 @@ Result<void> prepare(UpOptions& options) {
 /// The demo's output is for everyone to watch. A new ledger takes its permissions from an empty output.txt, so that
 /// file is created here, as the umask allows. The nodes report any problem with the folder.
 void create_public_output(const std::filesystem::path& data) {
-    const auto folders = open_folder_to_read(data);
-    if (folders && !format_of_ledger(data)) std::ignore = folders->data.open_or_create("output.txt");
+    const auto folders = DataFolder::open(data, Intent::enter);
+    if (folders && folders->kind() == FolderKind::empty) std::ignore = folders->data.open_or_create("output.txt");
 }
 
 class Ring {

@@ -7,13 +7,11 @@
 #include "common/files/io/bad_blocks.hpp"
 #include "common/files/users/privilege.hpp"
 #include "programs/anel/commands.hpp"
-#include "programs/anel/support/moved_folder.hpp"
 #include "programs/anel/support/progress_line.hpp"
 #include "programs/anel/support/report_json.hpp"
 #include "programs/anel/support/this_machine.hpp"
 #include "programs/anel/verify/verify.hpp"
 #include "programs/shared/cli/console.hpp"
-#include "ring/ledger/markers.hpp"
 #include "ring/ledger/output_settings.hpp"
 #include "store/read/erased_list.hpp"
 #include "store/read/erased_text.hpp"
@@ -26,14 +24,6 @@ void drop_hints(VerifyReport& report) {
     for (auto& finding : report.findings) finding.hint.clear();
     const auto fault = std::ranges::find_if(report.findings, &VerifyFinding::is_fault);
     if (fault != report.findings.end()) report.difference = fault->line();
-}
-
-/// Works even if the ledger is too damaged to open.
-bool has_backup_marker(const std::string& folder) {
-    auto folders = open_folder_to_read(folder);
-    if (!folders) return false;
-    static_cast<void>(open_inner_folders(*folders));  // only `.anel` itself is needed
-    return folders->anel.valid() && has_marker(*folders, Marker::backup).value_or(false);
 }
 
 /// Replaces the hints for a data folder, after which the folder would no longer be a backup.
@@ -99,10 +89,10 @@ Result<VerifyTarget> open_verify_target(const VerifyFlags& flags) {
 Result<VerifyReport> verify_with_settings(const std::string& folder, VerifyScope scope) {
     BadBlocks bad_blocks;
     auto report = ANEL_TRY(verify_ledger(folder, scope, ProgressLine{"verify"}.callback()));
-    report.is_backup = report.is_backup || has_backup_marker(folder);
+    auto folders = ANEL_TRY(DataFolder::open(folder, Intent::enter));  // the ledger may be too damaged to open
+    report.is_backup = folders.has_backup_files();
     if (report.difference) return report;
-    auto folders = ANEL_TRY(open_folder_to_read(folder));
-    ANEL_TRY(open_inner_folders(folders));
+    ANEL_TRY(folders.reload());
     if (const auto settings = read_settings(folders); !settings && settings.error().code == ErrorCode::ledger_damaged) {
         report.add({.text = settings.error().cause, .hint = settings.error().hint.text});
         report.difference = report.findings.back().line();
@@ -169,7 +159,7 @@ int print_verdict(const VerifyFlags& flags, const std::string& folder, VerifyRep
         lines.insert(lines.end() - 1, more.begin(), more.end());  // the verdict stays the last line
         for (const auto& line : lines) std::print("{}\n", line);
     }
-    warn_if_moved("verify", folder);
+    print_notice("verify", folder);
     return report.difference ? fail("verify", *report.difference, exit_differs) : exit_success;
 }
 

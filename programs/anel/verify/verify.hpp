@@ -41,7 +41,7 @@ struct VerifyTarget {
 /// Enters the folder to verify. Fails like enter_data_folder() or open_excerpt().
 Result<VerifyTarget> open_verify_target(const VerifyFlags& flags);
 
-/// Verifies the ledger and its settings. Fails like verify_ledger() or open_folder_to_read().
+/// Verifies the ledger and its settings. Fails like verify_ledger() or DataFolder::open().
 Result<VerifyReport> verify_with_settings(const std::string& folder, VerifyScope scope);
 
 [[nodiscard]] nlohmann::json report_as_json(const VerifyReport& report);

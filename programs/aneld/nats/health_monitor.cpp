@@ -1,6 +1,5 @@
 #include "programs/aneld/nats/health_monitor.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <future>
 #include <nlohmann/json.hpp>

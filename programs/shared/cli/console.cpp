@@ -48,17 +48,6 @@ std::string printable(std::string_view text) {
     return line;
 }
 
-std::string shell_word(std::string_view text) {
-    const auto is_plain = [](unsigned char letter) {
-        return std::isalnum(letter) != 0 ||
-               std::string_view{"%+,-./:=@_"}.find(static_cast<char>(letter)) != std::string_view::npos;
-    };
-    if (!text.empty() && std::ranges::all_of(text, is_plain)) return std::string{text};
-    std::string word = "'";
-    for (const char letter : text) word += letter == '\'' ? R"('\'')" : std::string{letter};
-    return word + "'";
-}
-
 void escape_for_terminal(std::string& lines, std::size_t begin) {
     static const bool is_terminal = ::isatty(STDOUT_FILENO) == 1;
     if (!is_terminal) return;

@@ -22,8 +22,6 @@ inline constexpr int exit_usage = 2;
 
 /// Escapes unprintable characters, since a message may contain untrusted file names.
 [[nodiscard]] std::string printable(std::string_view text);
-/// Quotes the text if necessary, so that a shell reads it as one word.
-[[nodiscard]] std::string shell_word(std::string_view text);
 /// If standard output is a terminal, replaces the lines from offset `begin` on with their printable() form.
 void escape_for_terminal(std::string& lines, std::size_t begin = 0);
 /// Prints lines that may contain a user's text, after escape_for_terminal().

@@ -3,6 +3,7 @@
 // All functions can fail with `io_failed`, or with `unsupported` if a file has another format version.
 #pragma once
 
+#include "ring/ledger/data_folder.hpp"
 #include "ring/ledger/journal/checkpoint_file.hpp"
 #include "ring/ledger/journal/segment.hpp"
 #include "ring/ledger/ledger_file.hpp"
@@ -11,7 +12,7 @@ namespace anel {
 
 /// Everything needed to read a ledger.
 struct LedgerView {
-    const Folders& folders;
+    const DataFolder& folders;
     const LedgerFile& file;
     BootId boot;
     [[nodiscard]] LedgerId id() const { return file.identity().id; }

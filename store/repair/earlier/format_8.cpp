@@ -3,11 +3,9 @@
 #include <fcntl.h>
 
 #include "common/files/data_folder/file_header.hpp"
-#include "common/files/data_folder/folder_lock.hpp"
 #include "common/files/data_folder/folder_version.hpp"
 #include "common/files/io/durable_file.hpp"
 #include "ring/ledger/journal/segment.hpp"
-#include "ring/ledger/markers.hpp"
 #include "store/repair/backup_commit.hpp"
 #include "store/verify/backup_contents.hpp"
 
@@ -26,11 +24,12 @@ Result<void> raise_segment_version(const Folders& folders, const std::string& na
 }
 
 /// The file `ledger` comes last, because it tells the next run whether there is work left.
-Result<void> migrate_ledger(Folders& folders, const char* name) {
-    ANEL_TRY(make_inner_folders(folders, name));
+Result<void> migrate_ledger(DataFolder& folders, const char* name) {
+    ANEL_TRY(folders.make_ledger_folders(name));
     const auto ledger = ANEL_TRY(folders.anel.open_file("ledger", O_RDWR));
     ANEL_TRY(take_exclusive_folder_lock(ledger, folders));
-    if (ANEL_TRY(is_bound_to_log(folders))) ANEL_TRY(put_marker(folders, Marker::moved));
+    // Its stream on NATS cannot be continued, so it has to be adopted as a standalone ring.
+    if (folders.is_replicated()) ANEL_TRY(folders.close());
     ANEL_TRY(migrate_contents(folders));
     const auto segments = ANEL_TRY(folders.journal.numbers());
     for (const auto number : segments) ANEL_TRY(raise_segment_version(folders, std::to_string(number)));
@@ -39,13 +38,11 @@ Result<void> migrate_ledger(Folders& folders, const char* name) {
 
 }  // namespace
 
-Result<std::optional<Migration>> plan_migration(const Folders& folders) {
-    const bool has_inner = ANEL_TRY(folders.data.has(ledger_folder));
-    if (!has_format_8(folders, has_inner ? ledger_folder : unfinished_ledger)) return std::nullopt;
-    return Migration{.was_replica = ANEL_TRY(folders.data.has(".anel/replica"))};
+Result<bool> needs_migration(const Folders& folders) {
+    return has_format_8(folders, ANEL_TRY(folders.data.has(ledger_folder)) ? ledger_folder : unfinished_ledger);
 }
 
-Result<void> migrate_format_8(Folders folders) {
+Result<void> migrate_format_8(DataFolder folders) {
     for (const auto* name : {staging_folder, unfinished_ledger, ledger_folder}) {
         if (has_format_8(folders, name)) ANEL_TRY(migrate_ledger(folders, name));
     }

@@ -2,21 +2,16 @@
 // it keeps its id.
 #pragma once
 
-#include "common/files/data_folder/folders.hpp"
+#include "ring/ledger/data_folder.hpp"
 
 namespace anel {
 
-struct Migration {
-    bool was_replica = false;  ///< its stream on NATS cannot be continued, so it has to be adopted as a standalone ring
-};
-
-/// Returns what migrate_format_8() would do, or nullopt if the folder has no ledger of format 8.
-/// Fails with `io_failed`.
-Result<std::optional<Migration>> plan_migration(const Folders& folders);
+/// Whether the folder has a ledger of format 8. Fails with `io_failed`.
+Result<bool> needs_migration(const Folders& folders);
 
 /// Also migrates the ledgers that an interrupted backup or repair has left. It can be interrupted and run again.
 /// The caller must hold the folder's exclusive lock.
 /// Fails with `folder_unusable` if a node is running, or with `disk_full`, `io_failed` or `sync_failed`.
-Result<void> migrate_format_8(Folders folders);
+Result<void> migrate_format_8(DataFolder folders);
 
 }  // namespace anel

@@ -8,7 +8,6 @@
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/data_folder/file_header.hpp"
-#include "common/files/data_folder/folder_lock.hpp"
 #include "common/files/data_folder/folder_version.hpp"
 #include "common/files/data_folder/remove_tree.hpp"
 #include "common/files/io/bytes.hpp"
@@ -20,7 +19,6 @@
 #include "common/text/json/json_payload.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/file_ledger.hpp"
-#include "ring/ledger/markers.hpp"
 #include "store/keys/key_files.hpp"
 #include "store/read/erased_list.hpp"
 #include "store/read/excerpt.hpp"
@@ -322,8 +320,8 @@ LedgerEnd end_of(const RebuildPlan& plan) {
     LedgerEnd end;
     end.segment = {1};
     end.entry = plan.text.last;
-    end.at = {.round = plan.report.last_round,
-              .sequence = plan.report.last_sequence,
+    end.at = {.round = plan.found.last_round,
+              .sequence = plan.found.last_sequence,
               .wall_us = end.entry.wall_us,
               .hash = end.entry.hash};
     end.sessions = {end.at.round, end.at.sequence, end.at.wall_us, {}};
@@ -331,14 +329,14 @@ LedgerEnd end_of(const RebuildPlan& plan) {
     return end;
 }
 
-Result<void> replace_with_rebuilt(Folders& folders, const RebuildPlan& plan, const RepairOptions& options,
+Result<void> replace_with_rebuilt(DataFolder& folders, const RebuildPlan& plan, const RepairOptions& options,
                                   const BootId& boot, RepairReport& report) {
     const bool has_inner = folders.anel.valid();
-    ANEL_TRY(make_inner_folders(folders));
+    ANEL_TRY(folders.make_ledger_folders());
     ANEL_TRY(try_file_system(folders));
     auto output = ANEL_TRY(OutputWriter::open_as(manifest_of(plan.text.files), folders));
     const auto size = ANEL_TRY(output.size());
-    if (size != report.output_bytes)
+    if (size != plan.found.output_bytes)
         return modified_externally("output.txt was changed during the repair", "run this command again");
     auto end = end_of(plan);
     end.rebuild = [&](const Folders& fresh) -> Result<void> {
@@ -348,7 +346,8 @@ Result<void> replace_with_rebuilt(Folders& folders, const RebuildPlan& plan, con
     };
     // A line feed would make a torn line look whole, so a space precedes it.
     if (!ANEL_TRY(output.ends_with_line_feed())) ANEL_TRY(output.write_filler(size, size + 2));
-    const auto none = LedgerFile::in_memory({.id = {}, .format = *report.first_ledger, .output = {}, .file = {}});
+    const auto none =
+        LedgerFile::in_memory({.id = {}, .format = plan.format.value_or(default_format), .output = {}, .file = {}});
     auto aside = ANEL_TRY(replace_ledger({folders, none, boot}, output, end, {env().random()}, nullptr));
     if (!has_inner) return remove_tree(folders.data, aside);
     report.old_ledger = std::move(aside);
@@ -364,7 +363,7 @@ Result<RebuildPlan> plan_rebuild(const Folders& folders, const RepairOptions& op
                                .was_rotated = ANEL_TRY(has_rotated(folders)),
                                .progress = options.progress};
     auto text = ANEL_TRY(scan_text(folders, scan));
-    RepairReport report{text.report};
+    auto report = text.report;
     if (report.output_bytes == 0 && !old)
         return unusable(std::format("there is no ledger in {}: nothing to repair", folders.path.string()));
     if (!text.format) ANEL_TRY(check_no_rotated_files(folders));
@@ -383,24 +382,20 @@ Result<RebuildPlan> plan_rebuild(const Folders& folders, const RepairOptions& op
     if (!format && old) format = old->output;
     if (const auto output = format ? std::nullopt : ANEL_TRY(OutputReader::open(folders)))
         format = ANEL_TRY(detect_format(*output, {0, report.output_bytes}));
-    report.adopted = true;
-    report.first_ledger = format.value_or(default_format);
-    report.is_format_unknown = !format;
     report.exact_from = report.output_bytes;
-    report.rebuilt = {.first = text.first,
-                      .needs_consent = text.format ? !report.findings.empty() : report.has(FindingKind::damaged),
-                      .had_ledger = old.has_value(),
-                      .has_keys = has_inner && ANEL_TRY(keys_are_needed(folders)),
-                      .has_settings = has_inner && ANEL_TRY(folders.anel.has(settings_file))};
-    report.was_replica = ANEL_TRY(is_replica(folders));
-    return RebuildPlan{scan, std::move(text), std::move(report)};
+    const Rebuilt rebuilt{.first = text.first,
+                          .needs_consent = text.format ? !report.findings.empty() : report.has(FindingKind::damaged),
+                          .had_ledger = old.has_value(),
+                          .has_keys = has_inner && ANEL_TRY(keys_are_needed(folders)),
+                          .has_settings = has_inner && ANEL_TRY(folders.anel.has(settings_file))};
+    return RebuildPlan{scan, std::move(text), std::move(report), format, rebuilt};
 }
 
-Result<void> rebuild(Folders& folders, const RebuildPlan& plan, const RepairOptions& options, const BootId& boot,
+Result<void> rebuild(DataFolder& folders, const RebuildPlan& plan, const RepairOptions& options, const BootId& boot,
                      RepairReport& report) {
-    const auto& rebuilt = *plan.report.rebuilt;
+    const auto& rebuilt = plan.rebuilt;
     if (rebuilt.needs_consent && !options.accept_loss) {
-        return ledger_damaged(plan.report.findings.front().text,
+        return ledger_damaged(plan.found.findings.front().text,
                               std::format("list all problems with --dry-run. To keep the rest, run anel repair --adopt "
                                           "--accept-loss {}",
                                           folders.path.string()));
@@ -410,7 +405,7 @@ Result<void> rebuild(Folders& folders, const RebuildPlan& plan, const RepairOpti
     if (old.valid()) ANEL_TRY(take_exclusive_folder_lock(old, folders));
     if (plan.text.format || rebuilt.had_ledger) return replace_with_rebuilt(folders, plan, options, boot, report);
     LedgerOptions first;
-    first.format = *plan.report.first_ledger;
+    first.format = plan.format.value_or(default_format);
     first.settings = options.settings;
     first.adopt = true;
     return FileLedger::make(folders, first);

@@ -42,7 +42,9 @@ Result<ScannedText> scan_text(const Folders& folders, const TextScanOptions& opt
 struct RebuildPlan {
     TextScanOptions scan;
     ScannedText text;
-    RepairReport report;
+    VerifyReport found;
+    std::optional<OutputFormat> format;  ///< unset if nothing shows it, so that the default applies
+    Rebuilt rebuilt;
 };
 
 /// Reads the text, and changes nothing. Fails with `folder_unusable` if there is neither text nor a ledger, or like
@@ -52,7 +54,7 @@ Result<RebuildPlan> plan_rebuild(const Folders& folders, const RepairOptions& op
 /// The caller must hold the folder's exclusive lock. It can be interrupted and run again.
 /// Changes nothing if it fails with `ledger_damaged`, because the plan needs `accept_loss`. Also fails like
 /// replace_ledger().
-Result<void> rebuild(Folders& folders, const RebuildPlan& plan, const RepairOptions& options, const BootId& boot,
+Result<void> rebuild(DataFolder& folders, const RebuildPlan& plan, const RepairOptions& options, const BootId& boot,
                      RepairReport& report);
 
 }  // namespace anel

@@ -2,7 +2,6 @@
 
 #include <format>
 
-#include "common/files/data_folder/folder_lock.hpp"
 #include "common/files/users/privilege.hpp"
 #include "common/reading/cursor.hpp"
 #include "common/reading/source.hpp"
@@ -76,10 +75,10 @@ Result<void> check_same_ring(LedgerId id, const HealSource& source, const HealOp
                     std::format("specify a backup or another replica of {}", options.folder.string()));
 }
 
-Result<OpenedLedger> open_to_heal(const HealOptions& options, Folders& folders, const HealSource& source) {
-    const auto id = ANEL_TRY(open_inner_folders(folders)) ? LedgerFile::id_at(folders.anel) : std::nullopt;
+Result<OpenedLedger> open_to_heal(const HealOptions& options, const DataFolder& folders, const HealSource& source) {
+    const auto id = LedgerFile::id_at(folders.anel);
     if (id) ANEL_TRY(check_same_ring(*id, source, options));
-    auto ledger = ANEL_TRY(open_to_read(options.folder, options.missing_output));
+    auto ledger = ANEL_TRY(open_ledger(folders, options.missing_output));
     ANEL_TRY(check_manifest_is_whole(ledger.view(), ledger.output));
     return ledger;
 }
@@ -106,10 +105,8 @@ Result<void> heal_file(const Healing& healing, IndexPlanner& indexes, const Outp
 }
 
 Result<HealReport> heal(const HealOptions& options) {
-    auto folders = ANEL_TRY(options.dry_run ? open_folder_to_read(options.folder)
-                                            : open_data_folder(options.folder, std::nullopt));
-    // Lock the folder like a node, so that no adoption changes the checksums meanwhile.
-    ANEL_TRY(share_folder_lock(folders.data, folders));
+    const auto folders =
+        ANEL_TRY(DataFolder::open(options.folder, Intent::heal, options.dry_run ? Run::dry : Run::real));
     auto source = ANEL_TRY(open_heal_source(options));
     auto ledger = open_to_heal(options, folders, source);
     HealReport report{.obstacle = ANEL_TRY(damage_in(ledger))};

@@ -13,8 +13,7 @@ namespace anel {
 Result<HealSource> HealSource::open(const std::filesystem::path& path) {
     ANEL_TRY(damage_in(open_to_read(path)));  // damage is no reason to refuse the source
     HealSource source;
-    auto& folders = source.folders_ = ANEL_TRY(open_folder_to_read(path));
-    ANEL_TRY(open_inner_folders(folders));
+    auto& folders = source.folders_ = ANEL_TRY(DataFolder::open(path, Intent::read));
     source.journal_ = ANEL_TRY(read_surviving_journal(folders));
     const auto manifest = ANEL_TRY(reconstruct_manifest(folders, source.journal_));
     source.output_.emplace(ANEL_TRY(OutputReader::open_as(manifest, folders)));

@@ -38,7 +38,7 @@ public:
 private:
     Result<std::size_t> read_stored(std::span<std::byte> into, std::uint64_t at) const;
 
-    Folders folders_;
+    DataFolder folders_;
     SequenceSet erased_;
     SurvivingJournal journal_;
     std::map<std::uint64_t, std::string_view> journal_text_;  ///< keyed by the offset at which the text ends

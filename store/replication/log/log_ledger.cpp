@@ -8,7 +8,6 @@
 #include "common/base/thread_name.hpp"
 #include "common/base/try.hpp"
 #include "common/files/data_folder/errors.hpp"
-#include "ring/ledger/markers.hpp"
 #include "store/replication/log/log_search.hpp"
 #include "store/replication/replica/replica_folder.hpp"
 

@@ -5,10 +5,8 @@
 #include "common/base/thread_name.hpp"
 #include "common/base/try.hpp"
 #include "common/files/data_folder/errors.hpp"
-#include "common/files/data_folder/remove_tree.hpp"
 #include "common/files/users/privilege.hpp"
 #include "ring/ledger/check_start.hpp"
-#include "ring/ledger/opened_ledger.hpp"
 #include "store/repair/backup_commit.hpp"
 #include "store/repair/repair.hpp"
 #include "store/replication/replica/replica_folder.hpp"
@@ -26,10 +24,9 @@ std::unexpected<Error> round_was_lost(Round round) {
 }
 
 Result<std::optional<LedgerId>> LocalReplica::id_of(const std::filesystem::path& folder) {
-    auto folders = ANEL_TRY(open_folder_to_read(folder));
-    ANEL_TRY(check_not_closed(folders));
-    const bool inner = ANEL_TRY(open_inner_folders(folders));
-    const auto file = inner ? ANEL_TRY(LedgerFile::open(folders, false)) : std::nullopt;
+    const auto folders = ANEL_TRY(DataFolder::open(folder, Intent::read));
+    if (folders.is_closed()) return folders.refusal(Intent::replicate);
+    const auto file = ANEL_TRY(LedgerFile::open(folders, false));
     if (file) return file->identity().id;
     // Check for an interrupted adoption. Such a folder must not be treated as empty, because a node with an empty
     // folder may create a new log.
@@ -49,11 +46,13 @@ Result<bool> LocalReplica::take_over() const {
     ANEL_TRY(settle_restored_backup(options_.folder));
     if (!ANEL_TRY(is_whole_copy(options_.folder, options_.boot))) return false;
     // Mark the folder as a replica first, so that it cannot be started as a standalone ledger if we crash.
-    const auto opened = ANEL_TRY(open_to_read(options_.folder));
-    ANEL_TRY(put_marker(opened.folders, Marker::replica));
-    const auto taken = ANEL_TRY(repair(adoption_options(options_.folder, options_.boot)));
-    if (!taken.old_ledger) return false;
-    (void)remove_tree(opened.folders.data, *taken.old_ledger);  // the new ledger has the same contents
+    const auto folders = ANEL_TRY(DataFolder::open(options_.folder, Intent::inspect));
+    if (!folders.is_replicated()) ANEL_TRY(folders.join_log());
+    ANEL_TRY(repair({.folder = options_.folder,
+                     .mode = RepairMode::adopt,
+                     .keep_id = true,
+                     .is_own_copy = true,
+                     .boot = options_.boot}));
     return true;
 }
 
@@ -67,7 +66,6 @@ Result<void> LocalReplica::start() {
     options.warn = options_.warn;
     options.durable = [this](const Result<Round>& durable) { stored_ = std::max(stored(), durable.value_or(Round{})); };
     options.boot = options_.boot;
-    const bool is_new = !id_of(options_.folder).value_or(options_.id).has_value();
     auto ledger = FileLedger::open(options);
     if (!ledger && ledger.error().code == ErrorCode::modified_externally && ANEL_TRY(take_over())) {
         ledger = FileLedger::open(options);
@@ -81,7 +79,6 @@ Result<void> LocalReplica::start() {
                         "own",
                         options_.folder.string()));
     }
-    if (is_new) ANEL_TRY(bind_to_log());
     auto history = ANEL_TRY(ledger_->read(Round{}));
     segment_ = history.tip.segment;
     if (ANEL_TRY(ledger_->ends_with_empty_segment())) {
@@ -100,15 +97,11 @@ Result<void> LocalReplica::start() {
 }
 
 Result<std::optional<LogStart>> LocalReplica::start_of_new_log() const {
-    if (!ANEL_TRY(has_marker(folders(), Marker::founder))) return std::nullopt;
+    if (ANEL_TRY(folders().role()) != DataFolder::Role::founder) return std::nullopt;
     return LogStart{options_.id, round(), end_.position.hash};
 }
 
-Result<void> LocalReplica::bind_to_log() const {
-    ANEL_TRY(put_marker(ledger_->folders(), Marker::replica));
-    ANEL_TRY(remove_marker(ledger_->folders(), Marker::founder));
-    return remove_marker(ledger_->folders(), Marker::newcomer);
-}
+Result<void> LocalReplica::bind_to_log() const { return folders().join_log(); }
 
 Result<void> LocalReplica::write(LoggedRound next) {
     // Do not rotate an empty output file. The node may have rotated for this round just before it was restarted.

@@ -13,7 +13,6 @@
 #include "ring/core/checkpoint_backlog.hpp"
 #include "ring/core/snapshot_builder.hpp"
 #include "ring/ledger/file_ledger.hpp"
-#include "ring/ledger/markers.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "store/replication/engine.hpp"
 #include "store/replication/log/log_entry.hpp"
@@ -47,7 +46,7 @@ public:
     [[nodiscard]] const std::filesystem::path& folder() const { return options_.folder; }
     [[nodiscard]] LedgerId id() const { return options_.id; }
     [[nodiscard]] OutputFormat format() const { return ledger_->format(); }
-    [[nodiscard]] const Folders& folders() const { return ledger_->folders(); }
+    [[nodiscard]] const DataFolder& folders() const { return ledger_->folders(); }
     /// Returns the starting point for a new log, or nullopt if this folder is not allowed to create one.
     /// Fails with `io_failed`.
     Result<std::optional<LogStart>> start_of_new_log() const;

@@ -8,7 +8,7 @@
 
 namespace anel {
 
-Result<std::optional<Mismatch>> mismatch_of(const Folders& folders, LedgerId own, const std::string& name,
+Result<std::optional<Mismatch>> mismatch_of(const DataFolder& folders, LedgerId own, const std::string& name,
                                             std::optional<LedgerId> on_servers) {
     const auto folder = folders.path.string();
     if (on_servers == own) return std::nullopt;
@@ -21,15 +21,16 @@ Result<std::optional<Mismatch>> mismatch_of(const Folders& folders, LedgerId own
             "the same page",
             folder, own.value, name, on_servers->value)};
     }
-    if (ANEL_TRY(has_marker(folders, Marker::founder))) return std::nullopt;
-    if (!ANEL_TRY(has_marker(folders, Marker::replica))) {
+    const auto role = ANEL_TRY(folders.role());
+    if (role == DataFolder::Role::founder) return std::nullopt;
+    if (!folders.is_replicated()) {
         return Mismatch{
             std::format("{0} belongs to a standalone ring, and the servers have no ledger {1}: unset ANEL_LEDGER, or "
                         "move the ring to the servers with anel migrate {0} COPY..., and start the nodes on the "
                         "copies",
                         folder, name)};
     }
-    if (ANEL_TRY(has_marker(folders, Marker::newcomer))) {
+    if (role == DataFolder::Role::newcomer) {
         return Mismatch{
             std::format("the servers have no ledger {} yet, so a node here will wait: check the name, and create the "
                         "ledger by starting a node on the first copy that anel migrate made",

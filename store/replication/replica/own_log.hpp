@@ -18,7 +18,7 @@ struct Mismatch {
 /// Fails with `io_failed`.
 /// @param own  the folder's ledger
 /// @param on_servers  the ledger that the servers have under `name`
-Result<std::optional<Mismatch>> mismatch_of(const Folders& folders, LedgerId own, const std::string& name,
+Result<std::optional<Mismatch>> mismatch_of(const DataFolder& folders, LedgerId own, const std::string& name,
                                             std::optional<LedgerId> on_servers);
 
 /// Fails like open_engine(), or with `folder_unusable` if the log belongs to another ledger. After a migration, the

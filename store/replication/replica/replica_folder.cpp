@@ -5,15 +5,6 @@
 
 namespace anel {
 
-RepairOptions adoption_options(const std::filesystem::path& folder, std::optional<BootId> boot) {
-    RepairOptions options;
-    options.folder = folder;
-    options.mode = RepairMode::adopt;
-    options.keep_id = true;
-    options.boot = boot;
-    return options;
-}
-
 Result<bool> is_whole_copy(const std::filesystem::path& folder, std::optional<BootId> boot) {
     auto ledger = open_to_read(folder);
     if (ledger && boot) ledger->boot = *boot;
@@ -22,8 +13,9 @@ Result<bool> is_whole_copy(const std::filesystem::path& folder, std::optional<Bo
     const auto error = found ? found->failure : found.error();
     // An I/O error does not mean that the copy is damaged.
     if (error && error->code == ErrorCode::io_failed) return std::unexpected{*error};
+    // Text that exists only in the journal is fine, since a backup of a running node may miss the latest text.
     return !error && check_restorable(*found) && !found->has(FindingKind::unreadable) &&
-           RepairReport{*found}.is_whole_copy();
+           found->has(FindingKind::ledger_copied) && found->has_all_text() && !found->has(FindingKind::trailing);
 }
 
 Error with_hint_for_replica(Error error) {

@@ -8,9 +8,6 @@
 
 namespace anel {
 
-/// Returns the options with which repair() adopts a replica that was copied from another machine.
-[[nodiscard]] RepairOptions adoption_options(const std::filesystem::path& folder, std::optional<BootId> boot);
-
 /// Whether the folder is an intact copy from another machine, which a node will adopt when it starts.
 /// Fails with `io_failed`. Any other error means that the folder is not such a copy.
 Result<bool> is_whole_copy(const std::filesystem::path& folder, std::optional<BootId> boot = {});

@@ -5,7 +5,6 @@
 #include "common/files/io/file_lock.hpp"
 #include "common/files/io/retry.hpp"
 #include "common/text/lines.hpp"
-#include "ring/ledger/markers.hpp"
 
 namespace anel {
 namespace {
@@ -27,7 +26,7 @@ std::optional<OutputRotation> parse_rotation(std::string_view text) {
 Result<void> share_rotation(SharedValue& value, const Folders& folders) {
     const auto lock = ANEL_TRY(lock_out_other_writers(folders.anel));
     const auto own = ANEL_TRY(read_settings(folders));
-    const bool is_new = ANEL_TRY(has_marker(folders, Marker::new_rotation));
+    const bool is_new = ANEL_TRY(unshared_rotation(folders).exists());
     return retry_on_race(
         [&]() -> Result<void> {
             const auto seen = ANEL_TRY(value.read());
@@ -39,7 +38,7 @@ Result<void> share_rotation(SharedValue& value, const Folders& folders) {
             if (wanted != of_ring && !ANEL_TRY(value.replace(seen.position, rotation_text(wanted))))
                 return try_again("the ring's rotation settings change faster than they can be read");
             if (agreed != own) ANEL_TRY(replace_settings(folders, agreed));
-            return remove_marker(folders, Marker::new_rotation);
+            return unshared_rotation(folders).remove();
         },
         [](const Error& last) { return failure(ErrorCode::unreachable, last.cause); });
 }

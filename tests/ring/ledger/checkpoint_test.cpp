@@ -86,8 +86,7 @@ BOOST_AUTO_TEST_CASE(a_restart_from_a_checkpoint_restores_the_session_table) {
 BOOST_AUTO_TEST_CASE(a_checkpoint_keeps_the_start_of_the_idempotency_window) {
     const TestFolder folder;
     auto ledger = must_open(options_for(folder));
-    auto folders = open_folder_to_read(options_for(folder).folder).value();
-    BOOST_REQUIRE(open_inner_folders(folders).value());
+    const auto folders = DataFolder::open(options_for(folder).folder, Intent::inspect).value();
     Checkpoint written{.mark = {}, .snapshot = make_snapshot(4)};
     written.mark.round = {4};
     written.snapshot.keys = SharedQueue<StoredKey>(std::vector<StoredKey>(5000));
@@ -101,8 +100,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_keeps_the_start_of_the_idempotency_window) {
 BOOST_AUTO_TEST_CASE(a_checkpoint_is_read_in_parts_wherever_they_cut_its_entries) {
     const TestFolder folder;
     auto ledger = must_open(options_for(folder));
-    auto folders = open_folder_to_read(options_for(folder).folder).value();
-    BOOST_REQUIRE(open_inner_folders(folders).value());
+    const auto folders = DataFolder::open(options_for(folder).folder, Intent::inspect).value();
     std::mt19937_64 random{1};
     for (std::uint64_t round = 1; round <= 20; ++round) {
         Checkpoint written{.mark = {}, .snapshot = make_snapshot(round)};

@@ -46,9 +46,9 @@ BOOST_AUTO_TEST_CASE(the_ledger_waits_for_a_free_descriptor_whenever_it_opens_a_
 
     BOOST_TEST(survives_a_shortage([&] { return NewFile::create(folders.anel, {.kind = "test"}); }));
     BOOST_TEST(survives_a_shortage([&] { return folders.anel.names(); }));
-    BOOST_TEST(survives_a_shortage([&] { return open_inner_folders(folders); }));
-    BOOST_TEST(survives_a_shortage([&] { return open_data_folder(folder.path(), std::nullopt); }));
-    BOOST_TEST(survives_a_shortage([&] { return open_folder_to_read(folder.path()); }));
+    BOOST_TEST(survives_a_shortage([&] { return folders.reload(); }));
+    BOOST_TEST(survives_a_shortage([&] { return DataFolder::open(folder.path(), Intent::run); }));
+    BOOST_TEST(survives_a_shortage([&] { return DataFolder::open(folder.path(), Intent::read); }));
     BOOST_TEST(survives_a_shortage([&] { return clients_with_keys(folders); }));
     BOOST_TEST(survives_a_shortage([&] { return this_boot(); }));
     BOOST_TEST(survives_a_shortage([&] { return RegisterFiles::open(folder.path()); }));

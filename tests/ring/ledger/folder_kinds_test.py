@@ -16,36 +16,39 @@ from tests.support.readers import ANEL
 ANSWERS = """
 empty live replica restored backup moved unfinished partial mirror excerpt earlier
 0*    0*   12      12       12     12!   12!        12!     12     12      11      | aneld
-2     0    0       0        0      0!    0          0       2      0       1       | read data
-2     0*   0*      0*       1      0!*   1          0*      2      1       1       | read data --reader newcomer
-2     0    0       0        0      0!    0          1       2      2       2       | verify data
-2     0    0       0        0      0!    0          0       2      2       1       | export data exported
-2     0    0       0        1      0     1          0       2      1       1       | sign data --signing-key signing.key --heads heads --until-end
-2     0    0       0        0      0     0          0       2      0       1       | prove 2 data --heads heads --timeout 0.01
-2     0    0       0        0      0     0          0       2      2       1       | key list data
-0*    0*   2       0*       2      0*    2          0*      2      0*      1       | key new carol data --out carol.key
-2     0*   2       0*       2      0*    2          0*      2      2       1       | key remove bob data
-2     0    0       0        0      0     0          0       2      2       1       | reader list data
-2     0*   0*      0*       2      0*    2          0*      2      2       1       | reader remove auditor data
-2     0    0       0        0      0     0          0       2      2       1       | settings data
-2     0*   0*      0*       2      0*    2          0*      2      2       1       | settings data --retention-bytes 1G
-1     1    1       1        1      1     1          1       1      1       1       | rotate data --timeout 0.01
-2     1    2       2        2      2!    2          2!      2      2       1       | erase data --sequence 1 --reason why
-2     0    0       0        0      0     0          0       2      2       1       | prune data --retention-bytes 1G
-2     0    0       0        0      0     0          0       2      2       1       | prune data --retention-bytes 1G --dry-run
-2     0    0       1        1      0     1          1       2      2       1       | repair data
-2     0    0       1        1      0     1          1       2      2       1       | repair data --dry-run
-2     0    0       1        1      0     1          1       2      2       1       | repair data --from backup
-2     0    0       1        1      0     1          1       2      2       2       | repair data --from backup --dry-run
-2     0    2       0*       0*     0*    0*         0*      2      0*      0*      | repair data --adopt
-2     0    2       0        0      0     0          0       0      0       0       | repair data --adopt --dry-run
+2     0    0       0        0      0!    0!         0!      2      0       1       | read data
+2     0*   0*      0*       1      0!*   1!         1!      2      1       1       | read data --reader newcomer
+2     0    0       0        0      0!    0!         1!      2      2       2       | verify data
+2     0    0       0        0      0!    0!         0!      2      2       1       | export data exported
+2     0    0       0        1      0!    1!         1!      2      1       1       | sign data --signing-key signing.key --heads heads --until-end
+2     0    0       0        0      0!    0!         0!      2      0       1       | prove 2 data --heads heads --timeout 0.01
+2     0    0       0        0      0!    0!         0!      2      2       1       | key list data
+0*    0*   2       2        2      2!    2!         2!      2      2       1       | key new carol data --out carol.key
+2     0*   2       2        2      2!    2!         2!      2      2       1       | key remove bob data
+2     0    0       0        0      0!    0!         0!      2      2       1       | reader list data
+2     0*   0*      0*       2      2!    2!         2!      2      2       1       | reader remove auditor data
+2     0    0       0        0      0!    0!         0!      2      2       1       | settings data
+2     0*   0*      0*       2      2!    2!         2!      2      2       1       | settings data --retention-bytes 1G
+1     1    1       1        2      2!    2!         2!      2      2       1       | rotate data --timeout 0.01
+2     1    2       2        2      2!    2!         2!      2      2       1       | erase data --sequence 1 --reason why
+2     0    0       0        0      0!    2!         2!      2      2       1       | prune data --retention-bytes 1G
+2     0    0       0        0      0!    2!         2!      2      2       1       | prune data --retention-bytes 1G --dry-run
+2     0    0       1        1      0!    2!         1!      2      2       1       | repair data
+2     0    0       1        1      0!    2!         1!      2      2       1       | repair data --dry-run
+2     0    0       1        1      0!    2!         1!      2      2       1       | repair data --from backup
+2     0    0       1        1      0!    2!         1!      2      2       1       | repair data --from backup --dry-run
+2     0    2       2        0*     0*    2!         0!*     2      0*      0*      | repair data --adopt
+2     0    2       2        0      0     2!         0!      2      0       0       | repair data --adopt --dry-run
 2     0    0       0        0      0!    2!         2!      2      2       1       | backup data copied
-2     0*   0*      0        0      0!*   2!         2!*     2      2       1*      | backup data copied --update
-2     2    2       0        0      2     0          2       2      2       2       | restore data back
+2     0*   0*      0*       0      0!*   2!         2!      2      2       1       | backup data copied --update
+2     2    2       2        0      2     0          2       2      2       1       | restore data back
 2     0*   0*      0*       0*     2!    2!         2!      2      2       1       | migrate data a b
-0     1    2       1        1      1     1          1       2      1       1       | reset data
-0     0*   2       0*       0*     0*    0*         0*      2      0*      0*      | reset data --yes
+0     1    2       2        1      1     1          1       2      1       1       | reset data
+0     0*   2       2        0*     0*    0*         0*      2      0*      0*      | reset data --yes
 """
+# The second command of each pair only says what the first one would do.
+DRY_RUNS = [(command, command + " --dry-run") for command in
+            ("repair data", "repair data --adopt", "repair data --from backup", "prune data --retention-bytes 1G")]
 
 
 def replace_data(place, name):
@@ -143,6 +146,35 @@ class Kinds(unittest.TestCase):
             cells = (self.answer(place, kind, command).ljust(len(kind)) for kind, place in places.items())
             lines.append(f"{' '.join(cells)} | {command}")
         self.assertTrue(lines == ANSWERS.strip().splitlines(), "the answers are now:\n" + "\n".join(lines))
+
+    def test_a_dry_run_has_the_exit_code_of_the_real_one_and_changes_nothing(self):
+        rows = {command: cells.split() for cells, command in (line.split(" | ") for line in ANSWERS.strip().splitlines()[1:])}
+        for real, dry in DRY_RUNS:
+            self.assertEqual([cell.rstrip("*") for cell in rows[real]], rows[dry], real)
+
+    def test_a_reset_clears_the_way_for_a_node_whatever_the_ledger_has_become(self):
+        for kind in "unfinished", "live":
+            place = self.place_with(kind)
+            shutil.rmtree(place.path / "data/.anel/journal")
+            (place.path / "data/.anel/journal").touch()
+            place.run("reset data --yes")
+            self.assertEqual(run_node(place).returncode, 0, kind)
+
+    def test_a_key_does_not_hide_an_interrupted_adoption(self):
+        place = self.place_with("live")
+        (place.path / "data/.anel").rename(place.path / "data/.anel.new")
+        self.assertIn("run anel repair data", place.run("key new carol data", exit_code=1).stderr)
+        place.run("repair data")
+        place.run("key new carol data")
+        self.assertRegex(place.run("key list data").stdout, "(?s)alice.*carol")
+
+    def test_the_hint_for_a_moved_folder_reopens_it(self):
+        place = self.place_with("moved")
+        place.run(re.search("anel (repair .*)", place.run("key remove bob data", exit_code=2).stderr)[1])
+        place.run("key remove bob data")
+
+    def test_a_refusal_changes_nothing(self):
+        self.assertNotRegex(ANSWERS, r"2!?\*")
 
 
 if __name__ == "__main__":

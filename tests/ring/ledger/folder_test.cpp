@@ -331,19 +331,17 @@ BOOST_AUTO_TEST_CASE(a_disk_that_fills_up_never_leaves_a_round_half_decided) {
 
 BOOST_AUTO_TEST_CASE(a_data_folder_on_a_network_file_system_is_refused) {
     const TestFolder folder;
-    auto options = options_for(folder);
+    const auto folders = DataFolder::open(folder.path(), Intent::run).value();
     for (const auto& [magic, name] : {std::pair{0x6969L, "nfs"},
                                       {0x65735546L, "fuse"},
                                       {0x01021997L, "9p"},
                                       {0x6a656a63L, "fakeowner"},
                                       {0xff534d42L, "cifs"}}) {
-        options.file_system = magic;
-        const auto text = refusal(options, ErrorCode::folder_unusable);
+        const auto text = check_file_system_type(folders, magic).error_or(Error{}).message();
         has(text, name);
         has(text, "named volume");
     }
-    options.file_system = 0x794c7630;  // overlayfs
-    static_cast<void>(must_open(options));
+    BOOST_TEST(check_file_system_type(folders, 0x794c7630).has_value());  // overlayfs
 }
 
 BOOST_AUTO_TEST_CASE(a_missing_file_system_feature_is_reported) {

@@ -22,9 +22,9 @@ namespace {
 Certificate pair_of(char letter) { return {std::string(40, letter), std::string(40, letter), {}}; }
 
 Folders open(const TestFolder& folder) {
-    auto folders = open_data_folder(folder.path(), std::nullopt);
+    auto folders = DataFolder::open(folder.path(), Intent::fill);
     BOOST_REQUIRE_MESSAGE(folders, error_text(folders));
-    const auto made = make_inner_folders(*folders);
+    const auto made = folders->make_ledger_folders();
     BOOST_REQUIRE_MESSAGE(made, error_text(made));
     return std::move(*folders);
 }
@@ -39,8 +39,8 @@ struct stat status_of(const std::filesystem::path& path) {
 
 BOOST_AUTO_TEST_CASE(a_power_cut_never_leaves_a_ring_that_requires_keys_but_has_none) {
     RecordingDisk disk;
-    auto folders = open_data_folder(disk.folder(), std::nullopt).value();
-    BOOST_REQUIRE(make_inner_folders(folders));
+    auto folders = DataFolder::open(disk.folder(), Intent::fill).value();
+    BOOST_REQUIRE(folders.make_ledger_folders());
     disk.record();
     BOOST_REQUIRE(add_key(folders, "alice", pair_of('a')).value());
     testing::Dice dice{1};

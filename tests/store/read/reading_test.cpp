@@ -150,7 +150,8 @@ BOOST_AUTO_TEST_CASE(in_a_replica_a_message_is_readable_once_it_is_decided) {
     DurableRounds rounds{open_to_read(folder.path()).value()};
     BOOST_TEST((rounds.refresh(Evidence::counters) && rounds.last_sequence().value == 0U));
     std::ofstream{folder.path() / ".anel/replica"}.close();
-    BOOST_TEST((rounds.refresh(Evidence::counters) && rounds.last_sequence().value == 2U));
+    DurableRounds of_replica{open_to_read(folder.path()).value()};
+    BOOST_TEST((of_replica.refresh(Evidence::counters) && of_replica.last_sequence().value == 2U));
 }
 
 BOOST_AUTO_TEST_CASE(a_nodes_reader_looks_past_the_durable_counter_only_if_it_may_be_stale) {

@@ -34,6 +34,7 @@ class Rebuild(ReadingTest):
 
     def refusal(self, code, pattern, *options):
         before = {path: path.read_bytes() for path in self.data.iterdir()}
+        self.assertEqual(run("repair", "--adopt", "--dry-run", self.data, *options)[0], code)
         result = run("repair", "--adopt", self.data, *options)
         self.assert_fails(result, code, pattern)
         self.assertEqual({path: path.read_bytes() for path in self.data.iterdir()}, before)

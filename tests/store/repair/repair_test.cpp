@@ -6,7 +6,6 @@
 #include <format>
 #include <fstream>
 
-#include "common/files/data_folder/folder_lock.hpp"
 #include "ring/core/sessions.hpp"
 #include "store/backup/backup.hpp"
 #include "store/repair/repair.hpp"
@@ -168,8 +167,8 @@ BOOST_AUTO_TEST_CASE(a_repair_and_a_node_cannot_run_at_the_same_time) {
         BOOST_TEST(preview_repair(options_of(folder, RepairMode::rewrite)).has_value());
     }
     static_cast<void>(must_repair(folder));
-    auto folders = open_data_folder(folder.path(), std::nullopt);
-    BOOST_REQUIRE(take_exclusive_folder_lock(folders->data, *folders).has_value());
+    const auto locked = DataFolder::open(folder.path(), Intent::repair);
+    BOOST_REQUIRE(locked.has_value());
     const auto error = refusal(folder);
     BOOST_TEST((error.code == ErrorCode::folder_unusable));
     BOOST_TEST(error.message().find("anel repair or migrate is running") != std::string::npos, error.message());

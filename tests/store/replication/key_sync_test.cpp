@@ -36,8 +36,8 @@ struct KeyServers {
 class KeyMachine final : public SharedValue {
 public:
     KeyMachine(KeyServers& servers, std::uint64_t id) : servers_{servers}, id_{id} {
-        folders = open_data_folder(folder_.path(), std::nullopt).value();
-        BOOST_REQUIRE(make_inner_folders(folders));
+        folders = DataFolder::open(folder_.path(), Intent::fill).value();
+        BOOST_REQUIRE(folders.make_ledger_folders());
     }
     ~KeyMachine() override { stop(); }
 
@@ -76,7 +76,7 @@ public:
         wait_until([&] { return has_passed_on(); });
     }
 
-    Folders folders;
+    DataFolder folders;
     std::chrono::milliseconds lease{300};
     std::shared_ptr<Warnings> warnings = std::make_shared<Warnings>();
     std::atomic<bool> is_cut_off = false;

@@ -122,7 +122,7 @@ BOOST_FIXTURE_TEST_CASE(a_migration_cannot_be_completed_with_copies_from_an_earl
         BOOST_REQUIRE(!migrate(old.path(), {earlier.path()}).has_value());
     }
     BOOST_REQUIRE(move().has_value());
-    BOOST_REQUIRE(put_marker(open_folder_to_read(second.path()).value(), Marker::unfinished).has_value());
+    BOOST_REQUIRE(DataFolder::open(second.path(), Intent::enter).value().begin_filling(Filler::migration).has_value());
     BOOST_TEST(error_text(migrate(old.path(), {earlier.path()})).find("was moved") != std::string::npos);
     BOOST_TEST(is_refused_alone(earlier, "has not finished"));
     BOOST_TEST(move().value().was_copied_before);
