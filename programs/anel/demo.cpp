@@ -57,7 +57,7 @@ std::optional<Instant> agree_on_start(const File& file, Instant start) {
 }
 
 int run(const DemoOptions& options) {
-    const auto ring = find_nodes(options.nodes);
+    const auto ring = check_one_ring("demo", options.nodes).and_then([&] { return find_nodes(options.nodes); });
     if (!ring) return fail("demo", ring.error());
     const auto& nodes = ring->nodes;
     auto wanted = *ring;

@@ -78,6 +78,7 @@ Result<GatewayOptions> gateway_options(const GatewayArguments& given) {
         .port = static_cast<std::uint16_t>(given.port),
         .http = {
             .body_bytes_max = given.body_bytes, .certificate_file = given.tls_cert, .private_key_file = given.tls_key}};
+    ANEL_TRY(check_one_ring("gateway", given.nodes));
     options.client = ANEL_TRY(find_nodes(given.nodes));
     if (given.tokens.empty() && !given.allow_anonymous) {
         options.http.check_peer = [rule = rule_of_ring(options.client)](int connection) {

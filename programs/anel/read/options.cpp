@@ -175,6 +175,8 @@ Result<void> choose_source(const ReadFlags& flags, ReadOptions& options) {
         where = {"127.0.0.1:7001..7005"};
         print_error("anel {}: there is no ledger here; reading from {}\n", options.command, where.front());
     }
+    // Say nothing about the choice, because a script may merge standard error into the messages.
+    if (where.empty() && flags.reader) where = {ANEL_TRY(folder_to_change(nullptr, {}))};
     auto chosen = ANEL_TRY(open_source(where, flags.key_file));
     options.searcher = make_searcher(chosen, options.filter, options.selection.last);
     options.source = std::move(chosen.source);

@@ -94,7 +94,10 @@ Command send_command() {
     Command command{"send", "Send messages and wait until they are durable", [options, timeout] {
                         options->has_timeout = !std::isnan(*timeout);
                         if (options->has_timeout) options->timeout_s = *timeout;
-                        const auto status = run_send(*options);
+                        const auto status =
+                            check_one_ring(options->quiet ? nullptr : "send", options->nodes).and_then([&] {
+                                return run_send(*options);
+                            });
                         return status ? *status : fail("send", status.error());
                     }};
     command.add("messages", &options->messages, "Messages to send; - reads lines from standard input", "TEXT");

@@ -99,6 +99,12 @@ Result<ChosenRing> choose_ring(const std::string& list, const std::string& folde
 
 Result<client::Options> find_nodes(const std::string& list) { return ANEL_TRY(choose_ring(list)).client_options(); }
 
+Result<void> check_one_ring(const char* command, const std::string& list) {
+    const auto folder = list.empty() ? folder_to_change(command, {}) : "";
+    if (folder) return {};
+    return failure(folder.error().code, folder.error().cause, "set ANEL_DATA to the data folder, or specify --nodes");
+}
+
 std::string find_folder(const client::Options& ring) {
     if (ring.directory) return ring.directory->name();
     const FolderDirectory folder{default_data_folder()};

@@ -32,6 +32,8 @@ Result<ChosenRing> choose_ring(const std::string& list, const std::string& folde
 
 /// Turns the value of `--nodes` into client options, or finds the local ring if it is empty. Fails like choose_ring().
 Result<client::Options> find_nodes(const std::string& list);
+/// A command that sends calls this once before find_nodes(). It prints and fails like folder_to_change().
+Result<void> check_one_ring(const char* command, const std::string& list);
 
 /// Returns the data folder of the ring with these nodes, or an empty string if this program cannot see it now.
 /// For listed nodes, that is the default folder, but only if one of them runs on it.

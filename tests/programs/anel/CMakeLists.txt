@@ -6,5 +6,6 @@ anel_test(terminal SANITIZED)
 anel_test(privilege TIER full PACKAGES iproute2)  # it starts two thousand programs
 anel_test(state_locks TIER full PACKAGES strace)
 anel_test(up TIER full SANITIZED)
+anel_test(default_folder TIER full)
 anel_test(doctor SANITIZED)
 anel_test(no_proc TIER full)  # a sanitizer needs /proc
