@@ -57,14 +57,12 @@ Result<void> do_reader_action(ReaderFlags flags) {
     }
     if (flags.json && flags.action != "list")
         return failure(ErrorCode::bad_configuration, "--json applies only to anel reader list");
-    if (flags.action == "list") {
-        if (flags.data.empty()) flags.data = default_data_folder();
-        print_notice("reader", flags.data);
-        return print_readers(ANEL_TRY(open_to_read(flags.data)), flags);
-    }
-    flags.data = ANEL_TRY(folder_to_change("reader", flags.data));
-    const auto folders = ANEL_TRY(DataFolder::open(flags.data, Intent::configure));
-    const auto opened = ANEL_TRY(open_ledger(folders));
+    const bool lists = flags.action == "list";
+    flags.data = lists && flags.data.empty() ? default_data_folder() : ANEL_TRY(folder_to_change("reader", flags.data));
+    const auto folders = ANEL_TRY(DataFolder::open(flags.data, lists ? Intent::read : Intent::commit));
+    auto opened = ANEL_TRY(open_ledger(folders));
+    print_notice("reader", flags.data);
+    if (lists) return print_readers(std::move(opened), flags);
     if (check_reader_name(flags.name) && ANEL_TRY(remove_reader(opened.folders, flags.name)))
         return clear_backup_failures(opened.folders);
     return failure(

@@ -38,10 +38,12 @@ bool has_no_message(const std::string& folder) {
 /// Returns the only folder that need not be named. ANEL_DATA and the package's folder may hold a log to keep.
 Result<std::string> folder_of_demo() {
     const std::string demo = "shared_data";
-    if (std::error_code error; std::filesystem::is_directory(demo, error))
-        return check_is_of_ring(demo).transform([&] { return demo; });
-    return failure(ErrorCode::bad_configuration, "there is no demo in ./shared_data, so nothing was changed",
-                   "to delete any other log, specify its folder: anel reset --yes FOLDER");
+    if (std::error_code error; !std::filesystem::is_directory(demo, error))
+        return failure(ErrorCode::bad_configuration, "there is no demo in ./shared_data, so nothing was changed",
+                       "to delete any other log, specify its folder: anel reset --yes FOLDER");
+    if (const auto only = folder_to_change(nullptr, {}); !only)
+        return failure(only.error().code, only.error().cause, "specify the folder: anel reset --yes FOLDER");
+    return check_is_of_ring(demo).transform([&] { return demo; });
 }
 
 Result<int> reset(ResetFlags flags) {

@@ -51,6 +51,7 @@ constexpr auto rules = [] {
         {read,      none,      any, {yes,  yes, yes,    yes,   note,  note,      no,    yes,    no}},
         {commit,    none,      any, {no,   yes, yes,    no,    note,  no,        no,    no,     no}},
         {back_up,   none,      any, {no,   yes, yes,    yes,   note,  no,        no,    no,     no}},
+        {update,    none,      any, {yes,  yes, no,     yes,   no,    some,      yes,   yes,    no}},
         {restore,   shared,    any, {no,   no,  no,     yes,   yes,   yes,       no,    no,     yes}},
         {migrate,   exclusive, any, {no,   yes, yes,    yes,   yes,   no,        no,    no,     no}},
         {run,       shared,    fit, {some, yes, no,     no,    no,    no,        no,    no,     no}},
@@ -162,7 +163,7 @@ Result<DataFolder> DataFolder::open(const std::filesystem::path& path, Intent in
 
     // The kind must be found under the lock. But a refusal comes before a conflict, because waiting would not help.
     auto locked = take_lock(folder, rule.lock, run);
-    if (intent == Intent::enter || intent == Intent::fill || intent == Intent::reset) {
+    if (std::ranges::contains(std::array{Intent::enter, Intent::fill, Intent::update, Intent::reset}, intent)) {
         std::ignore = folder.find_kind(ledger_folder);  // `.anel` may be anything, and belong to anybody
     } else if (const auto loaded = folder.reload(); !loaded) {
         return explain(folder, loaded.error(), rule.needs == Needs::fit ? loaded.error().error_number : 0);
@@ -217,6 +218,8 @@ Result<void> DataFolder::allows(Intent intent) const {
     if (answer == Answer::no || (answer == Answer::some && !ANEL_TRY(is_filled_by(Filler::backup))) ||
         (intent == Intent::restore && !has_backup_files_))
         return refusal(intent);
+    const bool is_moved_backup = kind_ == FolderKind::moved && has_backup_files_;
+    if (is_moved_backup && answer_to(intent, FolderKind::backup) == Answer::no) return refuse_backup(path, intent);
     return {};
 }
 
@@ -228,6 +231,8 @@ std::unexpected<Error> DataFolder::refusal(Intent intent) const {
         return unusable(name + " is not a finished backup (.anel/backup is missing)",
                         "if it is a plain copy of a data folder, use anel repair --adopt instead");
     }
+    if (intent == Intent::update && kind_ != FolderKind::earlier)
+        return unusable(name + " is not empty, and is not a backup that can be updated", "specify a new folder");
     switch (kind_) {
         case FolderKind::replica: return refuse_replica(name, intent);
         case FolderKind::backup: return refuse_backup(name, intent);

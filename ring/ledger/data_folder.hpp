@@ -28,14 +28,15 @@ enum class Intent : std::uint8_t {
     inspect,  ///< look at the ledger's files, whatever they are
     fill,     ///< like `enter`, in a folder that must be fit for a node
     read,     ///< read messages, keys or settings
-    commit,   ///< store the cursor of a named reader
+    commit,   ///< store or remove the cursor of a named reader
     back_up,  ///< copy the ledger into a backup
+    update,   ///< like `enter`, in the target of an incremental backup
     restore,  ///< copy a backup into a new data folder
     migrate,  ///< copy the ledger to other machines, and close it
     run,      ///< run a node on one machine
     replicate,  ///< run a node with ANEL_LEDGER
     add_key,    ///< like `configure`, in a folder that must be fit for a node
-    configure,  ///< change keys, settings or named readers
+    configure,  ///< change keys or settings
     prune,
     erase,
     heal,     ///< repair older text from another copy

@@ -156,9 +156,9 @@ BackupContents contents_for(const BackupReport& report) {
     return contents;
 }
 
-Result<DataFolder> open_target(const Folders& original, const std::filesystem::path& target) {
+Result<DataFolder> open_target(const Folders& original, const std::filesystem::path& target, Intent intent) {
     ANEL_TRY(create_target(target, original.data.permissions_of(".") | S_IRWXU));
-    return DataFolder::open(target, Intent::enter);
+    return DataFolder::open(target, intent);
 }
 
 void restrict_target(const Folders& original, const Folders& target) {

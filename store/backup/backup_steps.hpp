@@ -56,7 +56,8 @@ Result<void> check_intact(const BackupReport& report, const std::filesystem::pat
 inline constexpr const char* new_target_hint = "keep this backup, and back up into a new folder";
 
 /// Opens the folder for a copy of `original`, and creates it if necessary.
-Result<DataFolder> open_target(const Folders& original, const std::filesystem::path& target);
+Result<DataFolder> open_target(const Folders& original, const std::filesystem::path& target,
+                               Intent intent = Intent::enter);
 /// Makes sure that nobody can read the files in a claimed target who cannot read the original's.
 void restrict_target(const Folders& original, const Folders& target);
 

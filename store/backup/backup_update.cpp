@@ -200,9 +200,7 @@ Result<BackupReport> update_backup(const fs::path& folder, const fs::path& targe
                                    bool verifies, BackupHold* hold) {
     const auto source = ANEL_TRY(open_source(folder)).folders;  // check the source before creating the target
     ANEL_TRY(add_target_folder(target));
-    auto folders = ANEL_TRY(open_target(source, target));
-    if (folders.kind() == FolderKind::earlier) return folders.refusal(Intent::back_up);
-    ANEL_TRY(check_folder_version(folders));
+    auto folders = ANEL_TRY(open_target(source, target, Intent::update));
     if (ANEL_TRY(folders.data.lock(LockKind::exclusive)) == Lock::busy) {
         auto busy = unusable(std::format("{} is in use by another backup, a node or a repair", target.string()),
                              "try again when that has finished, or specify another folder");

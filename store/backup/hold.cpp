@@ -34,7 +34,7 @@ BackupHold::BackupHold(std::filesystem::path folder, const std::filesystem::path
 
 void BackupHold::change(const std::function<Result<void>(const Folders&)>& step) {
     const auto done = DataFolder::open(folder_, Intent::inspect).and_then([&](const DataFolder& folders) {
-        return folders.has_ledger() && folders.allows(Intent::configure) ? step(folders) : Result<void>{};
+        return folders.allows(Intent::commit) ? step(folders) : Result<void>{};
     });
     if (!done) error_ = done.error();
 }

@@ -150,6 +150,7 @@ private:
     Result<void> open_backup() {
         ANEL_TRY(add_target_folder(options_.backup));
         backup_ = ANEL_TRY(DataFolder::open(options_.backup, Intent::restore));
+        if (options_.as_replica && backup_.kind() == FolderKind::moved) return backup_.refusal(Intent::replicate);
         return ANEL_TRY(needs_migration(backup_)) ? Result<void>{} : check_folder_version(backup_);
     }
 
@@ -272,8 +273,7 @@ private:
 
     /// Rewords errors about a damaged ledger, whose usual hints apply to a data folder rather than a backup.
     Error explained(Error error) {
-        const bool is_damage = error.code == ErrorCode::ledger_damaged || error.code == ErrorCode::modified_externally;
-        if (!is_damage || error.hint.text == accept_loss_hint) return error;
+        if (error.code != ErrorCode::ledger_damaged && error.code != ErrorCode::modified_externally) return error;
         const auto listed = read_contents(backup_).value_or(std::nullopt).value_or(BackupContents{});
         return {error.code,
                 std::format("{} cannot be restored: {}",

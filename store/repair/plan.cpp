@@ -101,9 +101,7 @@ public:
             return {};
         }
         plan_.diagnosis = ANEL_TRY(diagnose(folders_, plan_.boot, options_, done_));
-        ANEL_TRY(choose_cure(plan_.diagnosis));
-        report_.is_bound_to_log = folders_.kind() == FolderKind::replica;
-        return {};
+        return choose_cure(plan_.diagnosis);
     }
 
 private:

@@ -197,7 +197,7 @@ std::string outcome_line(const RepairReport& report, const RepairOptions& option
         return std::format("{}, and then {}checked", step, report.is_migrated ? "" : "the folder would be ");
     if (!report.adopted && !report.rebuilt && (report.needs_adoption() || report.needs_operator())) {
         const auto heal = !options.source.empty() ? "" : std::format("run {}, or ", heal_command(options.folder));
-        if (report.is_bound_to_log) {
+        if (report.folder_kind == FolderKind::replica) {
             return std::format(
                 "CANNOT be repaired in place, because the folder belongs to a ring on several machines: {}if its node "
                 "refuses to start on it, {}",

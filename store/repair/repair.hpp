@@ -76,7 +76,6 @@ struct RepairReport : VerifyReport {
     std::vector<std::string> saved_text;          ///< the paths of the copies of text that was overwritten
     HealReport healing;                           ///< what an adoption has healed from the source
     std::vector<Round> repaired_records;  ///< the rounds whose damaged journal records were rebuilt from the output
-    bool is_bound_to_log = false;         ///< the folder is a replica, so it cannot be adopted
     bool adopted = false;                 ///< a new ledger was created (in a plan: would be created)
     bool is_loss_healed = false;          ///< after the adoption, `--from` brought back every message that was given up
     std::optional<std::string> old_ledger;     ///< the folder to which the old ledger was moved

@@ -151,6 +151,7 @@ public:
 private:
     void check_identities() {
         const auto& identity = view_.file.identity();
+        report_.folder_kind = view_.folders.kind();
         report_.is_backup = view_.folders.has_backup_files();
         report_.is_of_replica = report_.is_backup && may_be_of_replica(view_.folders).value_or(true);
         const bool is_fault = scope_ != VerifyScope::all_of_any_copy && !report_.is_backup;

@@ -86,7 +86,8 @@ struct VerifyReport {
     std::uint64_t given_up = 0;       ///< the number of messages whose loss was accepted earlier
     std::uint64_t filler_lines = 0;   ///< blank lines left by power cuts
     std::uint64_t filler_bytes = 0;   ///< the total size of those lines
-    bool is_backup = false;           ///< the folder is a backup, so it is expected to be a copy
+    FolderKind folder_kind = FolderKind::live;
+    bool is_backup = false;           ///< the files are a backup's, so they are expected to be copies
     bool has_contents = false;        ///< the backup has a list of contents (backup_contents.hpp)
     bool is_of_replica = false;       ///< the backup may have been taken from a replica
     bool last_round_pending = false;  ///< the last round is in the journal, but not yet in the output

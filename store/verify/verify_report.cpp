@@ -114,11 +114,11 @@ std::vector<std::string> describe(const VerifyReport& report) {
             finding.kind == accepted_loss)
             add_line(finding.line());
     }
-    if (report.is_of_replica) {
-        add_line(
-            "backup: a node with ANEL_LEDGER can start directly on this folder; a standalone ring needs anel restore");
-    } else if (report.is_backup) {
-        add_line("backup: anel restore creates a data folder from it; anel repair --adopt converts it in place");
+    if (report.folder_kind == FolderKind::backup) {
+        add_line(report.is_of_replica
+                     ? "backup: a node with ANEL_LEDGER can start directly on this folder; a standalone ring needs "
+                       "anel restore"
+                     : "backup: anel restore creates a data folder from it; anel repair --adopt converts it in place");
     }
     add_line(report.given_up == 0 ? "clean: output and ledger agree"
                                   : "output and ledger agree, apart from the accepted loss");

@@ -322,9 +322,7 @@ Result<int> do_action(KeyOptions options) {
     if (options.data.empty()) {
         options.data = options.action == "list" ? default_data_folder() : ANEL_TRY(folder_to_change("key", {}));
         // A key created in the wrong folder would leave the ring open while the user believes that it is protected.
-        if (std::error_code ignored; options.data == "." && !std::filesystem::exists(ledger_folder, ignored))
-            return refusal("this folder has no ledger",
-                           "specify the ring's data folder after the other arguments, or in ANEL_DATA");
+        if (options.data == ".") ANEL_TRY(check_is_of_ring(options.data));
     }
     if (options.action == "new") return make_key(options);
     if (options.action == "remove")

@@ -90,6 +90,7 @@ Result<VerifyReport> verify_with_settings(const std::string& folder, VerifyScope
     BadBlocks bad_blocks;
     auto report = ANEL_TRY(verify_ledger(folder, scope, ProgressLine{"verify"}.callback()));
     auto folders = ANEL_TRY(DataFolder::open(folder, Intent::enter));  // the ledger may be too damaged to open
+    report.folder_kind = folders.kind();
     report.is_backup = folders.has_backup_files();
     if (report.difference) return report;
     ANEL_TRY(folders.reload());
@@ -142,7 +143,7 @@ int print_verdict(const VerifyFlags& flags, const std::string& folder, VerifyRep
     const bool is_evidence = audit && (report.difference || differs_from_heads);
     report.add_accepted_loss(report.is_backup ? "DATA_FOLDER" : folder);
     if (is_evidence) drop_hints(report);
-    else if (report.is_backup && report.difference) advise_on_backup(report, folder);
+    else if (report.folder_kind == FolderKind::backup && report.difference) advise_on_backup(report, folder);
     if (differs_from_heads) report.difference = audit->difference;
     if (flags.json) {
         auto json = report_as_json(report);

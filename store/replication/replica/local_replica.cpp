@@ -25,7 +25,7 @@ std::unexpected<Error> round_was_lost(Round round) {
 
 Result<std::optional<LedgerId>> LocalReplica::id_of(const std::filesystem::path& folder) {
     const auto folders = ANEL_TRY(DataFolder::open(folder, Intent::read));
-    if (folders.is_closed()) return folders.refusal(Intent::replicate);
+    if (folders.kind() == FolderKind::unfinished) return folders.refusal(Intent::replicate);
     const auto file = ANEL_TRY(LedgerFile::open(folders, false));
     if (file) return file->identity().id;
     // Check for an interrupted adoption. Such a folder must not be treated as empty, because a node with an empty

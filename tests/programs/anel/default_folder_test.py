@@ -35,7 +35,7 @@ class DefaultFolder(unittest.TestCase):
 
     def check_asks(self, *candidates):
         before = self.contents()
-        for command in *CHANGES, "read --reader newcomer", "gateway", "demo":
+        for command in *CHANGES, "read --reader newcomer", "reset --yes", "gateway", "demo":
             said = self.clone.run(command, exit_code=2).stderr
             self.assertIn(f"more than one log could be meant ({', '.join(candidates)})", said)
             self.assertEqual(said.count("\n"), 1, said)

@@ -26,7 +26,7 @@ empty live replica restored backup moved unfinished partial mirror excerpt earli
 0*    0*   2       2        2      2!    2!         2!      2      2       1       | key new carol data --out carol.key
 2     0*   2       2        2      2!    2!         2!      2      2       1       | key remove bob data
 2     0    0       0        0      0!    0!         0!      2      2       1       | reader list data
-2     0*   0*      0*       2      2!    2!         2!      2      2       1       | reader remove auditor data
+2     0*   0*      0*       2      0!*   2!         2!      2      2       1       | reader remove auditor data
 2     0    0       0        0      0!    0!         0!      2      2       1       | settings data
 2     0*   0*      0*       2      2!    2!         2!      2      2       1       | settings data --retention-bytes 1G
 1     1    1       1        2      2!    2!         2!      2      2       1       | rotate data --timeout 0.01
@@ -41,6 +41,7 @@ empty live replica restored backup moved unfinished partial mirror excerpt earli
 2     0    2       2        0      0     2!         0!      2      0       0       | repair data --adopt --dry-run
 2     0    0       0        0      0!    2!         2!      2      2       1       | backup data copied
 2     0*   0*      0*       0      0!*   2!         2!      2      2       1       | backup data copied --update
+0*    2    2       2        0      2     2          0*      2      2       1       | backup backup data --update
 2     2    2       2        0      2     0          2       2      2       1       | restore data back
 2     0*   0*      0*       0*     2!    2!         2!      2      2       1       | migrate data a b
 0     1    2       2        1      1     1          1       2      1       1       | reset data
@@ -172,6 +173,20 @@ class Kinds(unittest.TestCase):
         place = self.place_with("moved")
         place.run(re.search("anel (repair .*)", place.run("key remove bob data", exit_code=2).stderr)[1])
         place.run("key remove bob data")
+
+    def test_a_migrated_backup_is_still_a_backup(self):
+        place = self.place_with("backup")
+        place.run("migrate data for-a")
+        before = place.contents("data")
+        self.assertIn("is a backup", place.run("read data --reader newcomer", exit_code=1).stderr)
+        self.assertIn("is a backup", place.run("reader remove auditor data", exit_code=2).stderr)
+        self.assertIn("was moved", place.run("restore data back --replica", exit_code=2).stderr)
+        place.run("restore data back")
+        self.assertEqual(place.contents("data"), before)
+
+    def test_verify_suggests_a_restore_only_for_a_backup(self):
+        for kind in "backup", "restored", "unfinished":
+            self.assertEqual("anel restore" in self.place_with(kind).run("verify data").stdout, kind == "backup", kind)
 
     def test_a_refusal_changes_nothing(self):
         self.assertNotRegex(ANSWERS, r"2!?\*")
