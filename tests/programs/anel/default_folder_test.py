@@ -82,7 +82,8 @@ class DefaultFolder(unittest.TestCase):
         program = shutil.copy(ANEL, self.clone.path)
 
         def send():
-            return run_captured([program, "send", "--timeout", "0.01", "hello"], cwd=self.clone.path, user=NOBODY, env={}, text=True).stderr
+            command = [program, "send", "--timeout", "0.01", "hello"]
+            return run_captured(command, cwd=self.clone.path, user=NOBODY, env={}, text=True).stderr
         self.assertIn("using the data folder shared_data", send())
         (private / ".anel").mkdir()
         self.assertIn("more than one log", send())

@@ -20,7 +20,7 @@ empty live replica restored backup moved unfinished partial mirror excerpt earli
 2     0*   0*      0*       1      0!*   1!         1!      2      1       1       | read data --reader newcomer
 2     0    0       0        0      0!    0!         1!      2      2       2       | verify data
 2     0    0       0        0      0!    0!         0!      2      2       1       | export data exported
-2     0    0       0        1      0!    1!         1!      2      1       1       | sign data --signing-key signing.key --heads heads --until-end
+2     0    0       0        1      0!    1!         1!      2      1       1       | sign data
 2     0    0       0        0      0!    0!         0!      2      0       1       | prove 2 data --heads heads --timeout 0.01
 2     0    0       0        0      0!    0!         0!      2      2       1       | key list data
 0*    0*   2       2        2      2!    2!         2!      2      2       1       | key new carol data --out carol.key
@@ -47,6 +47,7 @@ empty live replica restored backup moved unfinished partial mirror excerpt earli
 0     1    2       2        1      1     1          1       2      1       1       | reset data
 0     0*   2       2        0*     0*    0*         0*      2      0*      0*      | reset data --yes
 """
+OPTIONS = {"sign data": " --signing-key signing.key --heads heads --until-end"}
 # The second command of each pair only says what the first one would do.
 DRY_RUNS = [(command, command + " --dry-run") for command in
             ("repair data", "repair data --adopt", "repair data --from backup", "prune data --retention-bytes 1G")]
@@ -135,7 +136,7 @@ class Kinds(unittest.TestCase):
             if kind in ORIGINALS:
                 place.pass_for_original(original.inodes(), THIS_BOOT)
             before = place.contents("data")
-            done = run_node(place) if command == "aneld" else place.run(command, exit_code=None)
+            done = run_node(place) if command == "aneld" else place.run(command + OPTIONS.get(command, ""), exit_code=None)
             is_named = re.search("was moved by|has not finished", done.stdout + done.stderr)
             return f"{done.returncode}{'!' if is_named else ''}{'*' if place.contents('data') != before else ''}"
 
