@@ -36,7 +36,7 @@ ALLOWED_INCLUDES = {
     "ring/ledger/output": ["ring/core", *SYSTEM],
     "ring/ledger/index": ["ring/core", *SYSTEM, "ring/ledger/output", "ring/ledger/record.hpp"],
     JOURNAL: ["ring/core", *SYSTEM, "ring/ledger/output", "ring/ledger/index", "ring/ledger/record.hpp",
-              "ring/ledger/ledger_file.hpp"],
+              "ring/ledger/data_folder.hpp", "ring/ledger/ledger_file.hpp"],
     "ring/ledger": ["ring/core", *SYSTEM],
     "ring/transport": ["ring/core", *(f"{OS}/{name}.hpp" for name in ("acceptor", "address", "clock", "keyless_access",
                                                                        "libzmq_workarounds"))],
