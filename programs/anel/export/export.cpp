@@ -18,6 +18,7 @@
 #include "common/files/users/privilege.hpp"
 #include "common/os/clock.hpp"
 #include "common/reading/named_reader.hpp"
+#include "common/text/escape.hpp"
 #include "common/text/plural.hpp"
 #include "programs/anel/commands.hpp"
 #include "programs/anel/export/audit_target.hpp"

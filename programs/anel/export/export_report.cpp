@@ -7,6 +7,7 @@
 
 #include "common/base/print_error.hpp"
 #include "common/reading/tailer.hpp"
+#include "common/text/escape.hpp"
 #include "common/text/plural.hpp"
 #include "programs/anel/export/audit_target.hpp"
 #include "programs/anel/export/options.hpp"

@@ -13,6 +13,7 @@
 #include "common/os/address.hpp"
 #include "common/reading/named_reader.hpp"
 #include "common/text/concat.hpp"
+#include "common/text/escape.hpp"
 #include "common/text/lines.hpp"
 #include "programs/anel/commands.hpp"
 #include "programs/anel/support/chosen_source.hpp"

@@ -7,6 +7,7 @@
 
 #include "common/base/print_error.hpp"
 #include "common/os/clock.hpp"
+#include "common/text/escape.hpp"
 #include "common/text/plural.hpp"
 #include "programs/anel/read/field_counter.hpp"
 #include "programs/anel/read/options.hpp"
