@@ -152,8 +152,15 @@ Result<void> Signer::end_range() {
     ANEL_TRY(locked_.sync());
     const auto folder = ANEL_TRY(locked_.open_folder(month));
     const auto stem = std::format("{:020}", newest_->last().value);
-    ANEL_TRY(replace_file(folder, stem + frontier_extension, hash_lines(state_.tree.frontier())));
-    ANEL_TRY(replace_file(folder, stem + head_extension, newest_->note));
+    // A crash can leave temporary files only of the first head that we write, so list the folder only for that.
+    const auto write = [&](const std::string& name, std::string_view text) -> Result<void> {
+        auto file = ANEL_TRY(NewFile::create(folder, {.kind = name, .sweeps = !has_ended_range_}));
+        ANEL_TRY(file.append({as_bytes(text)}));
+        return file.replace(name);
+    };
+    ANEL_TRY(write(stem + frontier_extension, hash_lines(state_.tree.frontier())));
+    ANEL_TRY(write(stem + head_extension, newest_->note));
+    has_ended_range_ = true;
     state_.range_bytes = 0;
     return {};
 }

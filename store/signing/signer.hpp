@@ -70,6 +70,7 @@ private:
     SignerState state_;
     Cursor signed_cursor_;
     std::optional<Head> newest_;
+    bool has_ended_range_ = false;
 };
 
 }  // namespace anel::signing
