@@ -12,6 +12,7 @@
 #include "common/files/users/privilege.hpp"
 #include "ring/core/idempotency_table.hpp"
 #include "ring/core/ledger.hpp"
+#include "ring/core/snapshot_builder.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 #include "ring/ledger/output/output_reader.hpp"
 #include "store/repair/healing/heal_steps.hpp"
@@ -193,29 +194,12 @@ Result<CheckpointMark> make_journal(const LedgerView& old, const Folders& fresh,
         has_loss_before(gaps, output_end, OutputReader::tail_bytes) ? 0 : ANEL_TRY(output.tail_hash(output_end));
     SegmentHeader header;
     header.ledger = id.value;
-    header.number = end.segment.next().value;
-    header.epoch = end.epoch.value;
     header.boot = old.boot;
-    header.base_round = end.at.round.value;
-    header.base_sequence = end.at.sequence.value;
-    header.base_wall_us = end.at.wall_us;
-    header.base_hash = end.at.hash;
     header.gap_begin = header.base_offset = output_end;
     header.output = output.newest();
     if (header.output.number > 1) header.output.identity = output.identity();
-    CheckpointMark mark{{.round = end.at.round,
-                         .sequence = end.at.sequence,
-                         .wall_us = end.at.wall_us,
-                         .segment = {header.number},
-                         .output_end = output_end,
-                         .hash = end.at.hash,
-                         .tail_hash = tail,
-                         .rising_from = end.entry.rising_from},
-                        std::move(gaps)};
-    auto segment = ANEL_TRY(NewFile::create(fresh.journal, {.kind = "repair"}));
-    segment.write_in_place();
-    ANEL_TRY(segment.append({Segment::first_pages(header)}));
-    ANEL_TRY(segment.publish(std::to_string(header.number)));
+    CheckpointMark mark{ANEL_TRY(begin_segment(fresh, header, end)), std::move(gaps)};
+    mark.tail_hash = tail;
     return mark;
 }
 
@@ -232,6 +216,50 @@ Result<void> rename_folder(const Folders& folders, const std::string& from, cons
 }
 
 }  // namespace
+
+Result<LedgerEnd> read_ledger_end(const LedgerSnapshot& snapshot, const PutText& put) {
+    const auto checkpoint = ANEL_TRY(snapshot.checkpoint());
+    SnapshotBuilder sessions;
+    if (checkpoint) sessions.reset(checkpoint->snapshot);
+    LedgerEnd end;
+    end.segment = snapshot.newest_segment();
+    end.gaps = snapshot.mark().gaps;
+    end.at = ANEL_TRY(snapshot.end());
+    // We do not know whether earlier timestamps are in order (see IndexEntry::rising_from).
+    end.entry.rising_from = snapshot.journal_begin().round.next();
+    const auto take_epoch = [&](const Segment& segment, std::uint64_t) {
+        end.epoch = segment.epoch();
+        return Result<void>{};
+    };
+    const auto take_round = [&](const JournalRound& round) {
+        if (!checkpoint || round.entry.round > checkpoint->mark.round) sessions.apply(round.record);
+        end.index.add(round.file, end.entry = round.entry);
+        return put(round.record.text, round.entry.output_offset, round.file);
+    };
+    ANEL_TRY(snapshot.walk_journal({.segment = take_epoch, .padding = put, .round = take_round}));
+    end.sessions = sessions.build(end.at.round, end.at.sequence, end.at.wall_us);
+    return end;
+}
+
+Result<CheckpointEnd> begin_segment(const Folders& folders, SegmentHeader header, const LedgerEnd& end) {
+    header.number = end.segment.next().value;
+    header.epoch = end.epoch.value;
+    header.base_round = end.at.round.value;
+    header.base_sequence = end.at.sequence.value;
+    header.base_wall_us = end.at.wall_us;
+    header.base_hash = end.at.hash;
+    auto segment = ANEL_TRY(NewFile::create(folders.journal, {.kind = "repair"}));
+    segment.write_in_place();
+    ANEL_TRY(segment.append({Segment::first_pages(header)}));
+    ANEL_TRY(segment.publish(std::to_string(header.number)));
+    return CheckpointEnd{.round = end.at.round,
+                         .sequence = end.at.sequence,
+                         .wall_us = end.at.wall_us,
+                         .segment = {header.number},
+                         .output_end = header.base_offset,
+                         .hash = end.at.hash,
+                         .rising_from = end.entry.rising_from};
+}
 
 Result<std::string> replace_ledger(const LedgerView& old, const OutputReader& output, const LedgerEnd& end, LedgerId id,
                                    const HealNewLedger& heal) {

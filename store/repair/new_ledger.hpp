@@ -9,6 +9,7 @@
 #include "ring/ledger/index/round_index.hpp"
 #include "ring/ledger/journal/untrimmed_journal.hpp"
 #include "ring/ledger/output/output_reader.hpp"
+#include "ring/ledger/snapshot.hpp"
 
 namespace anel {
 
@@ -29,6 +30,15 @@ struct LedgerEnd {
     /// settings, after the old ledger's keys, settings and named readers have been copied.
     std::function<Result<void>(const Folders& fresh)> rebuild;
 };
+
+using PutText = std::function<Result<void>(std::string_view text, std::uint64_t offset, const OutputFile&)>;
+/// Replays the journal, and passes its text and padding to `put`. Fails like that, or like LedgerSnapshot::walk_journal().
+Result<LedgerEnd> read_ledger_end(const LedgerSnapshot& snapshot, const PutText& put);
+
+/// Durably adds the empty segment that follows `end`, and returns the end of a checkpoint that needs no earlier one.
+/// Fails with `disk_full`, `io_failed` or `sync_failed`.
+/// @param header  has the ledger, the boot and the place in the output
+Result<CheckpointEnd> begin_segment(const Folders& folders, SegmentHeader header, const LedgerEnd& end);
 
 /// Heals a new ledger that is not in place yet, and returns the idempotency keys of the copy that it was healed from.
 using HealNewLedger = std::function<Result<std::vector<StoredKey>>(const LedgerView&, const CheckpointMark&)>;

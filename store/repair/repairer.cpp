@@ -7,7 +7,6 @@
 #include "common/files/data_folder/remove_tree.hpp"
 #include "common/files/io/bad_blocks.hpp"
 #include "common/reading/cursor.hpp"
-#include "ring/core/snapshot_builder.hpp"
 #include "ring/ledger/last_block.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 #include "store/repair/new_ledger.hpp"
@@ -106,9 +105,6 @@ private:
     Result<LedgerEnd> write_journal() {
         auto snapshot = ANEL_TRY(LedgerSnapshot::take(view_, output_));
         snapshot.keep_rounds_up_to(found_.last_round);
-        const auto checkpoint = ANEL_TRY(snapshot.checkpoint());
-        SnapshotBuilder sessions;
-        if (checkpoint) sessions.reset(checkpoint->snapshot);
         // When adopting, rewrite the text even if it looks correct. After a failed write-back, it may exist only in the
         // page cache.
         const auto put = [this](std::string_view text, std::uint64_t offset, const OutputFile&) {
@@ -117,23 +113,7 @@ private:
         LastBlock block{view_.folders, output_, snapshot.mark()};
         const auto synced = block.begin();
         if (!ANEL_TRY(output_.is_stored_from(synced))) ANEL_TRY(block.drop_output_cache());
-        LedgerEnd end;
-        end.segment = snapshot.newest_segment();
-        end.gaps = snapshot.mark().gaps;
-        end.at = ANEL_TRY(snapshot.end());
-        // We do not know whether earlier timestamps are in order (see IndexEntry::rising_from).
-        end.entry.rising_from = snapshot.journal_begin().round.next();
-        const auto take_epoch = [&](const Segment& segment, std::uint64_t) {
-            end.epoch = segment.epoch();
-            return Result<void>{};
-        };
-        const auto take_round = [&](const JournalRound& round) {
-            if (!checkpoint || round.entry.round > checkpoint->mark.round) sessions.apply(round.record);
-            end.index.add(round.file, end.entry = round.entry);
-            return put(round.record.text, round.entry.output_offset, round.file);
-        };
-        ANEL_TRY(snapshot.walk_journal({.segment = take_epoch, .padding = put, .round = take_round}));
-        end.sessions = sessions.build(end.at.round, end.at.sequence, end.at.wall_us);
+        auto end = ANEL_TRY(read_ledger_end(snapshot, put));
         ANEL_TRY(output_.make_durable(found_.removed_bytes));
         if (!ANEL_TRY(output_.is_stored_from(synced))) return not_stored(output_name);
         return end;

@@ -132,7 +132,7 @@ Result<std::optional<Checkpoint>> newest(const Folders& folders, LedgerId ledger
 
 }  // namespace
 
-Result<void> write_checkpoint(const Folders& folders, LedgerId ledger, const Checkpoint& checkpoint) {
+Result<void> write_checkpoint(const Folders& folders, LedgerId ledger, const Checkpoint& checkpoint, bool replaces) {
     const auto& [mark, snapshot] = checkpoint;
     CheckpointHeader header;
     header.ledger = ledger.value;
@@ -150,6 +150,7 @@ Result<void> write_checkpoint(const Folders& folders, LedgerId ledger, const Che
     auto file = ANEL_TRY(NewFile::create(folders.checkpoint, {.kind = "checkpoint"}));
     ANEL_TRY(file.append({bytes_of(header), gaps}));
     ANEL_TRY(encode_body(snapshot, [&](BytesView part) { return file.append({part}); }));
+    if (replaces) return file.replace(std::to_string(mark.round.value));
     ANEL_TRY(file.publish(std::to_string(mark.round.value)));
     return {};
 }

@@ -34,7 +34,9 @@ struct Checkpoint {
 
 /// Writes and syncs a checkpoint. Also succeeds if another node has already written one for the same round.
 /// Fails with `disk_full`, `io_failed` or `sync_failed`.
-Result<void> write_checkpoint(const Folders& folders, LedgerId ledger, const Checkpoint& checkpoint);
+/// @param replaces  overwrites one for the same round; no node may be running
+Result<void> write_checkpoint(const Folders& folders, LedgerId ledger, const Checkpoint& checkpoint,
+                              bool replaces = false);
 
 /// Returns the newest valid checkpoint, if any.
 /// Fails with `io_failed`, or with `unsupported` for another format version. A damaged checkpoint is skipped.
