@@ -106,7 +106,8 @@ void print_change(const SettingsChange& change, const std::string& folder) {
     std::print("output: {}\n", summary_of(change.format, change.after));
     if (!is_changed) return;
     print_removal(change, folder);
-    if (const auto limit = change.after.retention.bytes; limit != 0 && change.after.rotation.bytes > limit / 2) {
+    if (const auto limit = change.after.retention.bytes;
+        limit != 0 && change.after.rotation_in_force().bytes > limit / 2) {
         std::print(
             "only whole files are removed, so the retained output may be far below the limit; lower --output-bytes\n");
     }

@@ -124,6 +124,9 @@ LedgerOptions ledger_options_of(const Settings& settings, Synchronized<Histogram
     options.folder = settings.data;
     options.format = settings.format;
     options.settings = settings.output;
+    // An erasure needs space for a copy of the largest file.
+    if (is_jsonl(settings.format) && !settings.given.contains("output_bytes"))
+        options.settings.rotation.bytes = automatic_file_bytes;
     options.sync_took = [&](std::chrono::microseconds took) {
         sync_us.update([&](Histogram& all) { all.observe(static_cast<std::uint64_t>(took.count())); });
     };

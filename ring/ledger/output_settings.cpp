@@ -35,6 +35,8 @@ OutputRotation OutputSettings::rotation_in_force() const {
     constexpr std::uint64_t retained_file_bytes_max = std::uint64_t{1} << 30U;
     constexpr std::uint64_t archived_file_bytes = std::uint64_t{256} << 20U;
     auto result = rotation;
+    const bool is_automatic = rotation.bytes == automatic_file_bytes;
+    if (is_automatic) result.bytes = 0;
     if (retention.bytes != 0) {
         if (result.bytes == 0) result.bytes = std::min(retention.bytes / 8, retained_file_bytes_max);
         // Disable the minimum interval between rotations. Under heavy load, a single file could otherwise exceed the
@@ -43,6 +45,7 @@ OutputRotation OutputSettings::rotation_in_force() const {
     }
     if (retention.days != 0 && result.seconds == 0) result.seconds = seconds_of_day;
     if (compress != Compress::off && result.bytes == 0 && result.seconds == 0) result.bytes = archived_file_bytes;
+    if (is_automatic && result.bytes == 0) result.bytes = retained_file_bytes_max;
     return result;
 }
 

@@ -16,6 +16,10 @@ inline constexpr OutputFormat default_format = OutputFormat::jsonl;
 
 inline constexpr std::uint64_t seconds_of_day = 86'400;
 
+/// The rotation size of a new `jsonl` ledger that was given none. It stands for 1 GiB, unless retention or compression
+/// calls for another size. A node that takes it for a plain size rotates at nearly the same point.
+inline constexpr std::uint64_t automatic_file_bytes = (std::uint64_t{1} << 30U) - 1;
+
 /// Files are deleted when either limit is exceeded. A value of 0 means no limit.
 struct RetentionLimits {
     std::uint64_t bytes = 0;  ///< the total on-disk size of all output files and their indexes
@@ -36,6 +40,11 @@ struct OutputSettings {
     /// Returns the effective rotation policy. Retention and compression apply only to rotated files, so if either is
     /// enabled, a default rotation size or interval is filled in where needed.
     [[nodiscard]] OutputRotation rotation_in_force() const;
+    /// Whether a setting of the operator's makes the output rotate.
+    [[nodiscard]] bool rotates_on_purpose() const {
+        return (rotation.bytes != 0 && rotation.bytes != automatic_file_bytes) || rotation.seconds != 0 ||
+               retention.any() || compress != Compress::off;
+    }
     friend bool operator==(const OutputSettings&, const OutputSettings&) = default;
 };
 

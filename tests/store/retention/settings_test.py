@@ -39,7 +39,7 @@ class Settings(ReadingTest):
         self.assertEqual(warnings(ring, 0) + warnings(ring, 1), "")
         code, shown, _ = run("status", "--nodes", ring.addresses())
         self.assertEqual(code, 1)
-        self.assertIn(b"\noutput: jsonl, a new file every 1d, retention 365d, not compressed\n", shown)
+        self.assertIn(b"\noutput: jsonl, a new file at 1GiB or every 1d, retention 365d, not compressed\n", shown)
         for text in shown.decode(), ring.log_tail(2, lines=100):
             self.assertIn(command + "\n", text)
             self.assertIn("ANEL_FORMAT=classic, but the ledger has jsonl", text)
