@@ -252,8 +252,13 @@ Bytes encode(const FeedAnswer& answer) {
         return message(feed_protocol_version, "committed", text_if_any(committed->cursor),
                        one_if(committed->is_replica));
     }
-    if (const auto* matches = std::get_if<Matches>(&answer))
-        return message(feed_protocol_version, "matches", to_text(matches->next), matches->end, matches->parts);
+    if (const auto* matches = std::get_if<Matches>(&answer)) {
+        const auto with = [&](const auto&... piece) {
+            return message(feed_protocol_version, "matches", to_text(matches->next), matches->end, matches->parts,
+                           piece...);
+        };
+        return matches->passed_piece.value != 0 ? with(matches->passed_piece) : with();
+    }
     const auto& bounds = std::get<Bounds>(answer);
     constexpr std::uint64_t supports_fetch = 1;
     const auto with = [&](const auto&... count) {
@@ -318,6 +323,8 @@ Result<FeedAnswer> decode_feed_answer(BytesView frame) {
     else if (is("batch", 4))
         answer = read_answer(reader, &ReadBatch::next, &ReadBatch::end, &ReadBatch::rounds, &ReadBatch::begins_file);
     else if (is("batch", 3)) answer = read_answer(reader, &ReadBatch::next, &ReadBatch::end, &ReadBatch::rounds);
+    else if (is("matches", 4))
+        answer = read_answer(reader, &Matches::next, &Matches::end, &Matches::parts, &Matches::passed_piece);
     else if (is("matches", 3)) answer = read_answer(reader, &Matches::next, &Matches::end, &Matches::parts);
     else if (is("committed", 2)) answer = read_answer(reader, &CommittedCursor::cursor, &CommittedCursor::is_replica);
     else if (is("reject", 3)) answer = read_reject(reader);

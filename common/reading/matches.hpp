@@ -39,6 +39,8 @@ struct Matches {
     /// Where the search continues. A step ends inside a round only after a match, or at the end of the searched range.
     Cursor next{};
     Sequence end{};  ///< the last durable message
+    /// A piece of a long line that has the values of the conditions but cannot meet them, or 0.
+    Sequence passed_piece{};
     friend bool operator==(const Matches&, const Matches&) = default;
 };
 

@@ -34,6 +34,7 @@ Sequence add_matches(MessageFilter& filter, const RoundText& round, MatchList& f
         part.text = {part.text.data(), end};
         bytes += message->text.size();
     }
+    found.passed_piece = filter.passed_piece();
     const bool is_full = bytes >= bytes_max;
     if (!is_full && !parser.is_whole()) {
         parts = {round};

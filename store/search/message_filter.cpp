@@ -6,6 +6,7 @@
 
 #include "common/reading/field_names.hpp"
 #include "common/text/escape.hpp"
+#include "common/text/pieces.hpp"
 
 namespace anel {
 
@@ -44,8 +45,11 @@ bool TextPattern::any_match(std::string_view text, const auto& stops) const {
 bool TextPattern::is_in(const ParsedMessage& message) {
     prefilter_.start(message.text);
     if (prefilter_.next(message.text.data()) == message.text.data() + message.text.size()) return false;
+    return is_in(message.payload().value_or(""));
+}
+
+bool TextPattern::is_in(std::string_view payload) const {
     const auto at_first = [](std::size_t, std::size_t) { return true; };
-    const auto payload = message.payload().value_or("");
     return any_match(payload, at_first) || any_match(without_json_escapes(payload).value_or(""), at_first);
 }
 
@@ -78,9 +82,42 @@ bool MessageFilter::passes(const ParsedMessage& message) {
            std::ranges::none_of(excluded_, matches);
 }
 
+bool MessageFilter::passes_payload(std::string_view payload) {
+    const auto matches = [&](const TextPattern& text) { return text.is_in(payload); };
+    return std::ranges::all_of(texts_, matches) && meets_conditions(payload) &&
+           std::ranges::none_of(excluded_, matches);
+}
+
+std::vector<std::string> MessageFilter::mentions_in(std::string_view text) const {
+    const auto is_mentioned = [&](const std::string& value) {
+        return !value.empty() && TextPattern{value, {.whole_words = true}}.is_in(text);
+    };
+    std::vector<std::string> found;
+    for (const auto& [field, values] : options_.conditions) {
+        const auto value = std::ranges::find_if(values, is_mentioned);
+        if (value != values.end()) found.push_back(*value);
+        else if (!values.contains("")) return {};
+    }
+    return found;
+}
+
+bool MessageFilter::has_values(std::string_view text) const {
+    const auto matches = [&](const TextPattern& pattern) { return pattern.is_in(text); };
+    return (fields_.empty() ? !texts_.empty() : !mentions_in(text).empty()) && std::ranges::all_of(texts_, matches);
+}
+
 bool MessageFilter::meets_conditions(const ParsedMessage& message) {
     if (fields_.empty()) return true;
-    fields_.read(message.payload().value_or(""));
+    const auto payload = message.payload().value_or("");
+    if (meets_conditions(payload)) return true;
+    if (passed_piece_.value == 0 && imitates_piece(payload) && !mentions_in(payload).empty())
+        passed_piece_ = message.sequence;
+    return accepts_mentions_ && !mentions_in(payload).empty();
+}
+
+bool MessageFilter::meets_conditions(std::string_view payload) {
+    if (fields_.empty()) return true;
+    fields_.read(payload);
     std::size_t field = 0;
     return std::ranges::all_of(options_.conditions, [&](const auto& condition) {
         return std::ranges::any_of(fields_.values(field++), [&](const JsonValue& value) {

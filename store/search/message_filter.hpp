@@ -20,6 +20,7 @@ class TextPattern {
 public:
     TextPattern(std::string_view text, const FilterOptions& options);
     [[nodiscard]] bool is_in(const ParsedMessage& message);
+    [[nodiscard]] bool is_in(std::string_view payload) const;
     /// Sets `is_match[i]` for each payload byte `i` that is part of a match.
     void mark(std::string_view payload, std::vector<bool>& is_match) const;
 
@@ -45,6 +46,17 @@ public:
     [[nodiscard]] bool passes_all() const { return options_.passes_all(); }
     [[nodiscard]] const FilterOptions& options() const { return options_; }
     [[nodiscard]] bool passes(const ParsedMessage& message);
+    [[nodiscard]] bool has_client(const ParsedMessage& message);
+    /// Like passes(), but ignores the client ids.
+    [[nodiscard]] bool passes_payload(std::string_view payload);
+    /// Returns a value of each condition that the text has as a whole word, or nothing if one has no such value.
+    [[nodiscard]] std::vector<std::string> mentions_in(std::string_view text) const;
+    /// Whether text that need not be a message has all that the filter looks for in a payload. False if that is nothing.
+    [[nodiscard]] bool has_values(std::string_view text) const;
+    /// Lets a message also pass if it only mentions the values of the conditions.
+    void accept_mentions() { accepts_mentions_ = true; }
+    /// The first piece of a long line that mentioned those values, but could not meet the conditions, or 0.
+    [[nodiscard]] Sequence passed_piece() const { return passed_piece_; }
     /// Finds the lines that may pass, which is much faster than parsing them all.
     [[nodiscard]] Prefilter& prefilter() { return prefilter_; }
     /// Returns a flag for each payload byte that shows whether it is part of a match.
@@ -53,8 +65,8 @@ public:
     [[nodiscard]] WordQuery query() const;
 
 private:
-    [[nodiscard]] bool has_client(const ParsedMessage& message);
     [[nodiscard]] bool meets_conditions(const ParsedMessage& message);
+    [[nodiscard]] bool meets_conditions(std::string_view payload);
 
     FilterOptions options_;
     std::vector<TextPattern> texts_;
@@ -64,6 +76,8 @@ private:
     Prefilter prefilter_;
     std::optional<std::string> last_id_;  ///< cached, because consecutive messages usually share a client
     bool last_passed_ = false;
+    bool accepts_mentions_ = false;
+    Sequence passed_piece_;
 };
 
 }  // namespace anel

@@ -105,9 +105,8 @@ void read_body(BytesView input) {
         std::string joined;
         for (const auto& line : *lines) joined.append(line).push_back('\n');
         const bool is_clean = body.find_first_of("\r\xef\xfe\xff") == body.npos;
-        require(
-            joined == body || joined == body + "\n" || !is_clean || body.find(command::piece_mark_prefix) != body.npos,
-            "the lines are the body");
+        require(joined == body || joined == body + "\n" || !is_clean || body.find(piece_mark_prefix) != body.npos,
+                "the lines are the body");
     }
     const auto parsed = nlohmann::json::parse(body, nullptr, false);
     const bool is_plain = body.find('\0') == body.npos && !body.starts_with('\xef');  // nlohmann skips these

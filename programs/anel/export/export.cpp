@@ -77,18 +77,18 @@ public:
         return done;
     }
 
-    /// Fails if the log has messages, but the target has none and no rotation will ever bring any.
+    /// Fails if the log has messages, but the target has none and no rotation was set up to bring any.
     ReadResult<void> check_not_futile() const {
         const Sequence first = manifest_.back().base_sequence.next();
         if (first > bounds_.end || bounds_.oldest < first || checked_ > 0) return {};
-        const auto rotation = ANEL_TRY(read_settings(reader_.folders())).rotation_in_force();
-        if (rotation.bytes != 0 || rotation.seconds != 0) return {};
+        const auto settings = ANEL_TRY(read_settings(reader_.folders()));
+        if (settings.rotates_on_purpose()) return {};
         return read_failure(
             ReadFault::unreadable,
-            std::format(
-                "nothing was exported, because this log never rotates by itself, and output.txt "
-                "has all its messages. Run anel rotate {} first, while its ring is running, or use anel read --json",
-                shell_word(flags_.folder)));
+            std::format("nothing was exported, because this log {}, and output.txt has all its messages. Run anel "
+                        "rotate {} first, while its ring is running, or use anel read --json",
+                        settings.rotation.bytes == 0 ? "never rotates by itself" : "rotates only at 1 GiB",
+                        shell_word(flags_.folder)));
     }
 
     void print_remaining() const {
@@ -131,6 +131,8 @@ private:
             std::uint64_t rows = 0;
             const auto added = target_.add(file, rows_of(file, rows));
             progress_.clear();
+            if (filter_.passed_piece().value != 0 && !std::exchange(has_warned_of_pieces_, true))
+                print_error("anel export: {}\n", passed_piece_text(filter_.passed_piece()));
             if (!added && ANEL_TRY(may_skip(file))) continue;  // the file was just deleted
             if (!added) return with_resume_hint(added.error(), file);
             checked_ = std::max(checked_, file);
@@ -316,6 +318,7 @@ private:
     std::set<std::uint64_t> seen_removed_;
     bool is_new_target_ = false;
     bool has_name_ = false;
+    bool has_warned_of_pieces_ = false;
     ProgressLine progress_{"export"};
 };
 
@@ -406,8 +409,8 @@ Command export_command() {
         "has a\n"
         "proof for each. The proofs disclose whole messages, and cannot show that no other message matches.\n"
         "Exit codes: 0 success, 1 messages were deleted or damaged, TARGET contains rows from a different\n"
-        "history, the export was interrupted (without --follow), all messages are in an output.txt that never "
-        "rotates,\n"
+        "history, the export was interrupted (without --follow), all messages are in output.txt with no rotation set "
+        "up,\n"
         "part of the period is not rotated or signed yet, or a report would be empty, 2 usage error, no ledger,\n"
         "or TARGET was exported with other options.\n\n"
         "Examples:\n"

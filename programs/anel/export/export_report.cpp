@@ -14,6 +14,7 @@
 #include "programs/anel/read/searcher.hpp"
 #include "programs/anel/read/stopping.hpp"
 #include "programs/anel/support/await_head.hpp"
+#include "programs/anel/support/filter_flags.hpp"
 #include "programs/anel/support/progress_line.hpp"
 #include "programs/anel/support/read_exit_code.hpp"
 #include "programs/anel/support/this_machine.hpp"
@@ -121,6 +122,9 @@ private:
                             report_messages_max, report_bytes_max >> 20))};
         };
         ANEL_TRY(read_all(tailer, "searching", take));
+        progress_.clear();
+        if (source.passed_piece().value != 0)
+            print_error("anel export: {}\n", passed_piece_text(source.passed_piece()));
         return matches;
     }
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "common/base/result.hpp"
+#include "common/text/pieces.hpp"
 #include "programs/anel/send/decompressor.hpp"
-#include "programs/anel/send/pieces.hpp"
 
 namespace anel::command {
 

@@ -16,6 +16,7 @@
 #include "programs/anel/read/sink.hpp"
 #include "programs/anel/read/start.hpp"
 #include "programs/anel/read/stopping.hpp"
+#include "programs/anel/support/filter_flags.hpp"
 #include "programs/anel/support/progress_line.hpp"
 #include "programs/anel/support/read_exit_code.hpp"
 #include "programs/anel/support/this_machine.hpp"
@@ -235,6 +236,10 @@ private:
         print_error("anel {}: {}\n", options_.command, text);
     }
     [[nodiscard]] NamedReader::Warn warner() { return std::bind_front(&Reading::warn, this); }
+    void warn_of_pieces() {
+        const Sequence piece = source_.passed_piece();
+        if (piece.value != 0 && !std::exchange(has_warned_of_pieces_, true)) warn(passed_piece_text(piece));
+    }
     /// Reports an error after which reading goes on.
     void complain(const std::string& text) {
         progress_.clear();
@@ -260,6 +265,7 @@ private:
         auto scanned = count_without_reading(bounds) ? ReadResult<void>{} : scan(tailer);
         if (!scanned && !(is_stop(scanned.error()) && selection.follow)) return scanned;
         progress_.clear();
+        warn_of_pieces();
         const bool awaits_context = selection.follow && quota_.is_used_up();
         ANEL_TRY(sink_->finish(*examined_, awaits_context ? Sequence{UINT64_MAX} : bounds.end));
         if (is_cut_off && !selection.follow) report_removed(bounds.oldest);
@@ -321,6 +327,7 @@ private:
             if (options_.forwards()) progress_.clear();  // the command may print
             // The messages that precede an error are still delivered.
             ANEL_TRY(sink_->flush(*examined_, taken ? Sink::Flush::what_is_due : Sink::Flush::everything));
+            warn_of_pieces();
             ANEL_TRY(std::move(taken));
             if (shows_progress)
                 progress_.show("reading", examined_->sequence.value - begin, tailer.bounds().last.value - begin);
@@ -392,6 +399,7 @@ private:
     std::unique_ptr<Sink> sink_ = make_sink();
     std::optional<Cursor> examined_;  ///< the sink has all matches up to here; unset until reading begins
     int exit_code_ = exit_success;
+    bool has_warned_of_pieces_ = false;
 };
 
 }  // namespace

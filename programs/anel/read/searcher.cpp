@@ -83,6 +83,7 @@ public:
         if (!matches) return std::nullopt;
         is_at_end_ = matches->end <= cursor.sequence;
         MatchList found{matches->next, matches->end};
+        found.passed_piece = matches->passed_piece;
         for (const auto& part : matches->parts) found.add(part);
         return found;
     }
@@ -137,6 +138,7 @@ ReadResult<std::optional<ReadBatch>> FilteredSource::read(const Cursor& cursor, 
     }
     auto found = ANEL_TRY(searcher_->search(cursor, last_, wait));
     if (!found) return std::nullopt;
+    if (passed_piece_.value == 0) passed_piece_ = found->passed_piece;
     if (found->next.sequence <= cursor.sequence) {
         if (is_exact()) return ReadBatch{{}, found->next, found->end};
         return source_.read(cursor, bytes, wait);

@@ -59,6 +59,10 @@ public:
     /// Whether batches contain only matches, apart from rounds that cannot be parsed.
     [[nodiscard]] bool is_exact() const { return searcher_ && searcher_->is_remote(); }
     [[nodiscard]] const MessageFilter& filter() const { return filter_; }
+    /// See MessageFilter::passed_piece().
+    [[nodiscard]] Sequence passed_piece() const {
+        return passed_piece_.value != 0 ? passed_piece_ : filter_.passed_piece();
+    }
     /// Whether every message of the last batch is known to match.
     [[nodiscard]] bool has_only_matches() const { return is_batch_filtered_ || filter_.passes_all(); }
     /// @param message  from the last batch
@@ -88,6 +92,7 @@ private:
     std::unique_ptr<Searcher> searcher_;
     bool is_batch_filtered_ = false;
     Sequence last_;
+    Sequence passed_piece_;  ///< by the searcher
     Pass pass_ = Pass::final;
     std::map<Sequence, MatchList> steps_;  ///< the searcher's results, by the sequence after which each one starts
     std::size_t kept_bytes_ = 0;           ///< the size of their text

@@ -12,7 +12,7 @@
 #include "common/files/io/folder.hpp"
 #include "common/hash/xxh3.hpp"
 #include "common/text/encoding.hpp"
-#include "programs/anel/send/pieces.hpp"
+#include "common/text/pieces.hpp"
 #include "programs/shared/cli/console.hpp"
 
 namespace anel::command {

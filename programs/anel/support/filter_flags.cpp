@@ -30,6 +30,13 @@ void add_filter_options(Command& command, FilterFlags& flags) {
     command.add("-w", &filter.whole_words, "Match whole words, like grep -w; faster on indexed archives");
 }
 
+std::string passed_piece_text(Sequence piece) {
+    return std::format(
+        "--where has passed over long lines that are stored in pieces and contain its value, as in sequence {}; find "
+        "them with --grep",
+        piece.value);
+}
+
 Result<FilterOptions> choose_filter(const FilterFlags& flags) {
     auto filter = flags.rest;
     constexpr const char* client = "a client id, or a pattern such as 'orders/*'";

@@ -20,4 +20,7 @@ void add_filter_options(Command& command, FilterFlags& flags);
 /// Fails with `bad_configuration`.
 Result<FilterOptions> choose_filter(const FilterFlags& flags);
 
+/// The warning for MessageFilter::passed_piece().
+[[nodiscard]] std::string passed_piece_text(Sequence piece);
+
 }  // namespace anel::command

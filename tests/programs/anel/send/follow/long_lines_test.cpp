@@ -1,5 +1,5 @@
 // Lines that exceed the message size limit are sent in marked pieces.
-#include "programs/anel/send/pieces.hpp"
+#include "common/text/pieces.hpp"
 
 #include <map>
 
@@ -15,11 +15,11 @@ std::vector<std::string> joined_lines(const std::vector<std::string>& messages) 
     std::vector<std::string> lines;
     std::map<std::string_view, std::string> begun;
     for (std::string_view text : messages) {
-        if (!command::imitates_piece(text)) {
+        if (!imitates_piece(text)) {
             lines.emplace_back(text);
             continue;
         }
-        text.remove_prefix(command::piece_mark_prefix.size());
+        text.remove_prefix(piece_mark_prefix.size());
         const auto before = take_until('>', text);
         const auto after = take_until(']', text);
         auto line = (before == "start" ? "" : begun.at(before)) + std::string{text.substr(1)};
@@ -48,7 +48,7 @@ BOOST_AUTO_TEST_CASE(split_lines_can_be_reassembled_even_if_the_sender_is_killed
     }
     start();
     stop();
-    for (const auto& message : ledger) BOOST_TEST((command::imitates_piece(message) && message.size() <= piece_bytes));
+    for (const auto& message : ledger) BOOST_TEST((imitates_piece(message) && message.size() <= piece_bytes));
     auto lines = joined_lines(ledger);
     std::ranges::sort(lines);
     BOOST_TEST((lines == expected));

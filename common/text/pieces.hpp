@@ -16,8 +16,9 @@
 
 #include "common/base/random_number.hpp"
 #include "common/text/escape.hpp"
+#include "common/text/lines.hpp"
 
-namespace anel::command {
+namespace anel {
 
 inline constexpr std::string_view piece_mark_prefix = "[anel piece ";
 inline constexpr std::size_t piece_mark_bytes_max = piece_mark_prefix.size() + 16 + 1 + 16 + 2;
@@ -30,6 +31,23 @@ using PieceLink = std::optional<std::uint64_t>;
 [[nodiscard]] inline std::string piece_mark(PieceLink before, PieceLink after) {
     const auto text = [](PieceLink link, const char* none) { return link ? std::format("{:016x}", *link) : none; };
     return std::format("{}{}>{}] ", piece_mark_prefix, text(before, "start"), text(after, "end"));
+}
+
+/// Its views point into the payload.
+struct Piece {
+    std::string_view before;  ///< a link as the mark has it, or empty at the start of the line
+    std::string_view after;   ///< empty at its end
+    std::string_view text;
+};
+
+/// Returns nullopt unless the payload begins with a mark.
+[[nodiscard]] inline std::optional<Piece> parse_piece(std::string_view payload) {
+    const auto end = payload.substr(0, piece_mark_bytes_max).find("] ");
+    if (!imitates_piece(payload) || end == std::string_view::npos) return std::nullopt;
+    auto after = payload.substr(piece_mark_prefix.size(), end - piece_mark_prefix.size());
+    const auto before = take_until('>', after);
+    if (before.empty() || after.empty()) return std::nullopt;
+    return Piece{before == "start" ? "" : before, after == "end" ? "" : after, payload.substr(end + 2)};
 }
 
 /// Returns the start of `text`, without splitting a UTF-8 character.
@@ -53,4 +71,4 @@ using PieceLink = std::optional<std::uint64_t>;
     return pieces;
 }
 
-}  // namespace anel::command
+}  // namespace anel
