@@ -156,6 +156,9 @@ std::expected<ClientRequest, BadRequest> decode_request(BytesView frame, const l
 inline constexpr std::string_view anonymous_prefix = "anon:";
 /// Starting a session whose client id has this prefix rotates the output file. This is how `anel rotate` works.
 inline constexpr std::string_view rotate_prefix = "rotate/";
+/// `anel erase` stores its records under this client id prefix if it has no key. All such records begin alike.
+inline constexpr std::string_view erase_prefix = "erase/";
+inline constexpr std::string_view erasure_record_prefix = R"({"anel_erased)";
 
 // --- from a node ---------------------------------------------------------------------------------
 

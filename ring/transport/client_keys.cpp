@@ -13,8 +13,13 @@ std::optional<Refusal> refusal_unless_status(BytesView request, RejectCode code,
     return Refusal{code, why, RequestId::of_frame(request)};
 }
 
-bool is_part_of_rotation(BytesView request) {
+bool is_part_of_rotation_or_erasure(BytesView request) {
     const auto read = decode_taken(request);
+    if (const auto* push = read ? std::get_if<PushRequest>(&*read) : nullptr) {
+        const auto message = MessageReader{*push}.try_next();
+        return push->client_id.starts_with(erase_prefix) && push->count == 1 && message &&
+               message->payload.starts_with(erasure_record_prefix);
+    }
     return read && (std::holds_alternative<NodesRequest>(*read) || std::holds_alternative<HelloRequest>(*read) ||
                     std::holds_alternative<ByeRequest>(*read));
 }
@@ -26,7 +31,10 @@ const KnownClient* ClientKeys::at_client_port(const std::string& key) const {
     if (status_keys.contains(key)) return &asks_for_status;
     const auto client = clients.find(key);
     if (client != clients.end()) return client->second.rights.push ? &client->second : nullptr;
-    static const KnownClient rotates{"anel rotate", {.ids = {std::format("{}*", rotate_prefix)}, .read = false}, true};
+    static const KnownClient rotates{
+        "anel rotate",
+        {.ids = {std::format("{}*", rotate_prefix), std::format("{}*", erase_prefix)}, .read = false},
+        true};
     return needed && may_rotate && may_rotate(key) ? &rotates : nullptr;
 }
 
@@ -39,8 +47,9 @@ std::optional<Refusal> refusal_of_name(const KnownClient& client, BytesView requ
     if (!client.rights.push)
         return refusal_unless_status(request, RejectCode::wrong_name, "this key is only allowed to query the status");
     auto id = RequestId::of_frame(request);
-    if (client.only_rotates && !is_part_of_rotation(request))
-        return Refusal{RejectCode::wrong_name, "this key is only allowed to rotate the output", std::move(id)};
+    if (client.only_rotates && !is_part_of_rotation_or_erasure(request))
+        return Refusal{RejectCode::wrong_name, "this key is only allowed to rotate the output and to record erasures",
+                       std::move(id)};
     if (id.client_id.empty() || client.rights.may_use(id.client_id)) return std::nullopt;
     return Refusal{
         RejectCode::wrong_name,

@@ -18,7 +18,7 @@ namespace anel {
 struct KnownClient {
     std::string name;
     ClientRights rights;
-    bool only_rotates = false;  ///< it may open and close sessions, but not push
+    bool only_rotates = false;  ///< it may open and close sessions, and push only the record of an erasure
 };
 struct ClientKeys {
     bool needed = false;                         ///< authentication is enabled, so every client needs a key

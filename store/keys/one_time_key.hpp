@@ -1,9 +1,9 @@
 // Lets anyone who can write to a data folder rotate its output without a client key.
 //
 // `anel rotate` generates a key pair, and announces the public key in the name of an empty file, which needs no free disk
-// block. A node accepts that key for as long as the file exists, and only for rotating. Readers of the folder learn only
-// the public key. The secret key dies with the process, so a file that is left behind or copied admits nobody, and CURVE
-// prevents replays.
+// block. A node accepts that key for as long as the file exists, and only for rotating and for the records of `anel erase`.
+// Readers of the folder learn only the public key. The secret key dies with the process, so a file that is left behind or
+// copied admits nobody, and CURVE prevents replays.
 #pragma once
 
 #include <filesystem>

@@ -22,8 +22,8 @@ constexpr auto access_hint =
     "run anel rotate FOLDER as a user who may write to the data folder, or create a key with "
     "'anel key new rotate', and pass it with --key";
 
-/// Proves write access to the data folder, unless --key was given. ANEL_KEY is only a fallback, because it usually names a
-/// key for sending.
+}  // namespace
+
 Result<std::optional<OneTimeKey>> prove_write_access(const RotateOptions& options, const ChosenRing& ring) {
     const bool has_key = !options.key_file.empty();
     if (has_key && (options.key_file != variable("ANEL_KEY") || !ring.folder)) return std::nullopt;
@@ -34,8 +34,6 @@ Result<std::optional<OneTimeKey>> prove_write_access(const RotateOptions& option
     if (!key && (has_key || ring.is_listed)) return std::nullopt;
     return key;
 }
-
-}  // namespace
 
 Result<void> rotate_now(const RotateOptions& options, const char* command) {
     const auto refused = [](std::string why) { return failure(ErrorCode::io_failed, std::move(why)); };

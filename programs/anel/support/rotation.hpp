@@ -4,6 +4,8 @@
 #include <string>
 
 #include "common/base/result.hpp"
+#include "programs/anel/support/chosen_ring.hpp"
+#include "store/keys/one_time_key.hpp"
 
 namespace anel::command {
 
@@ -13,6 +15,11 @@ struct RotateOptions {
     std::string key_file;
     double timeout_s = 30;
 };
+
+/// Proves write access to the data folder, unless --key was given. ANEL_KEY is only a fallback, because it usually names a
+/// key for sending.
+/// Leaves the data folder (privilege.hpp). Fails like OneTimeKey::announce().
+Result<std::optional<OneTimeKey>> prove_write_access(const RotateOptions& options, const ChosenRing& ring);
 
 /// Ends the process after a signal that catch_signals() has caught. Fails like choose_ring(), with `bad_configuration`
 /// if the key is unusable, or with `io_failed` if the ring refuses or does not answer.

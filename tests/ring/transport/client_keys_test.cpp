@@ -33,7 +33,7 @@ BOOST_AUTO_TEST_CASE(the_status_key_cannot_push_read_or_list_the_other_nodes) {
     BOOST_TEST(std::holds_alternative<TextError>(wire_form(refusal_of_name(*asker, text).value())));
 }
 
-BOOST_AUTO_TEST_CASE(a_one_time_key_can_rotate_and_nothing_else) {
+BOOST_AUTO_TEST_CASE(a_one_time_key_can_rotate_and_record_an_erasure_and_nothing_else) {
     ClientKeys keys;
     keys.needed = true;
     keys.may_rotate = [](const std::string& key) { return key == "its key"; };
@@ -42,6 +42,13 @@ BOOST_AUTO_TEST_CASE(a_one_time_key_can_rotate_and_nothing_else) {
     const auto* rotator = keys.at_client_port("its key");
     BOOST_REQUIRE(rotator != nullptr);
     BOOST_TEST(!refusal_of_name(*rotator, encode(HelloRequest{"rotate/1", Instance{7}, {}})).has_value());
+    const Message record{0, R"({"anel_erased":[[1,1]],"reason":"why"})"};
+    const auto push = [](const char* id, const std::vector<Message>& messages) {
+        return encode_push(id, Instance{7}, {1}, messages);
+    };
+    BOOST_TEST(!refusal_of_name(*rotator, push("erase/1", {record})).has_value());
+    for (const auto& request : {push_of("erase/1"), push("erase/1", {record, {0, "more"}}), push("bob", {record})})
+        BOOST_TEST(refusal_of_name(*rotator, request).has_value());
     for (const auto& request : {push_of("rotate/1"), encode(HelloRequest{"bob", Instance{7}, {}}), text})
         BOOST_TEST(refusal_of_name(*rotator, request).has_value());
 }
