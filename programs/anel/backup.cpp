@@ -21,6 +21,7 @@
 #include "ring/ledger/output/removals.hpp"
 #include "ring/ledger/output_settings.hpp"
 #include "store/backup/backup.hpp"
+#include "store/erase/backups.hpp"
 
 namespace anel::command {
 namespace {
@@ -31,6 +32,7 @@ struct BackupFlags {
     bool update = false;
     bool verify = false;
     bool json = false;
+    bool forgets = false;
 };
 
 /// Returns instructions for restoring the backup. The result is empty if `anel migrate` has closed the source folder,
@@ -157,7 +159,18 @@ int report_missing_hold(const std::string& folder, const Error& why) {
     return may_delete && why.code != ErrorCode::disk_full ? exit_incomplete : exit_success;
 }
 
+int forget_gone(const BackupFlags& flags) {
+    const auto forgotten = DataFolder::open(flags.folder, Intent::commit).and_then(forget_gone_copies);
+    if (!forgotten) return fail("backup", forgotten.error());
+    for (const auto& copy : *forgotten) std::print("forgot {}\n", copy);
+    if (forgotten->empty()) std::print("nothing to forget: no listed copy is gone\n");
+    return exit_success;
+}
+
 int run_backup(const BackupFlags& flags) {
+    if (flags.forgets != flags.target.empty())
+        return fail("backup", flags.forgets ? "--forget-gone takes no TARGET" : "TARGET is required", exit_usage);
+    if (flags.forgets) return forget_gone(flags);
     keep_others_out_like(flags.folder);
     const auto begun = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
     const auto lag = why_not_current(flags.folder);
@@ -171,6 +184,8 @@ int run_backup(const BackupFlags& flags) {
     describe_hold(hold, flags);
     if (!report) return fail("backup", report.error());
     print_notice("backup", flags.folder, Intent::back_up);
+    if (!report->unlisted.empty())
+        print_error("anel backup: anel erase will find this backup only with --also: {}\n", report->unlisted);
     if (const auto* gap = report->check.find(FindingKind::file_missing)) {
         print_error("anel backup: in both the backup and the original, {}\n", gap->line());
     } else {
@@ -198,12 +213,15 @@ Command backup_command() {
     Command command{"backup", "Back up a ledger, even while the ring is running",
                     [flags] { return run_backup(*flags); }};
     command.add("folder", &flags->folder, "The data folder", "FOLDER").required = true;
-    command.add("target", &flags->target, "A new or empty folder, or an existing backup with --update", "TARGET")
-        .required = true;
+    command.add("target", &flags->target, "A new or empty folder, or an existing backup with --update", "TARGET");
     command.add("--update", &flags->update, "Incremental backup: copy and verify only what TARGET lacks");
     command.add("--verify", &flags->verify, "Also verify the existing files in TARGET, and replace damaged files")
         .needs = {"--update"};
     command.add("--json", &flags->json, "Print the report as JSON");
+    command
+        .add("--forget-gone", &flags->forgets,
+             "Instead of making a backup, forget the listed backups and mirrors that are gone, and release their holds")
+        .excludes = {"--update", "--json"};
     command.footer =
         "The backup contains every message acked before the command started, and is verified after copying.\n"
         "A backup of a replica may be behind if its node is not up to date; the command then prints a warning.\n"

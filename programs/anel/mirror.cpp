@@ -51,7 +51,8 @@ Command mirror_command() {
     auto flags = std::make_shared<MirrorFlags>();
     Command command{"mirror", "Keep a live copy of the output files in another folder, such as a network share",
                     [flags] { return run_mirror(*flags); }};
-    command.add("folder", &flags->folder, "The data folder (never modified)", "FOLDER").required = true;
+    command.add("folder", &flags->folder, "The data folder, which only notes the mirror's place", "FOLDER").required =
+        true;
     command.add("target", &flags->target, "Destination folder, created if missing", "TARGET").required = true;
     command.footer =
         "Runs until stopped, and is safe to kill. TARGET gets exact, uncompressed copies of the output files, under\n"

@@ -5,7 +5,6 @@
 
 #include "common/base/try.hpp"
 #include "common/reading/erased_line.hpp"
-#include "common/reading/tailer.hpp"
 #include "common/text/lines.hpp"
 #include "common/text/plural.hpp"
 #include "programs/anel/commands.hpp"
@@ -31,16 +30,6 @@ struct ProveFlags {
     double timeout_s = head_timeout_s;
     bool json = false;
 };
-
-ReadResult<signing::Proof> make_proof(MessageSource& source, signing::Prover prover) {
-    while (const auto range = prover.next_range()) {
-        for (Tailer tailer{source, {.start = range->first, .last = range->last}}; !tailer.is_done();) {
-            const auto rounds = ANEL_TRY(tailer.next(std::chrono::seconds{1}));
-            for (const auto& round : rounds) ANEL_TRY(prover.take(round));
-        }
-    }
-    return prover.finish();
-}
 
 int prove_message(const ProveFlags& flags) {
     const auto sequence = parse_number(flags.sequence).value_or(0);

@@ -117,11 +117,12 @@ std::unexpected<Error> refuse_replica(const std::string& name, Intent intent) {
     if (intent == Intent::erase) {
         return unusable(
             "a ring on NATS cannot erase, because its stream allows no deletion",
-            std::format("stop all nodes, and run: anel backup {} COPY; anel restore COPY SINGLE. Start a node on "
-                        "SINGLE, erase there, and stop it. Then run anel migrate SINGLE with a new folder for "
-                        "each machine, and use a new name in ANEL_LEDGER. Finally, delete the old stream and "
-                        "folders, and COPY",
-                        shell_word(name)));
+            std::format(
+                "stop all nodes, and run: anel backup {} COPY; anel restore COPY SINGLE. Start a node on "
+                "SINGLE, erase there with --also COPY, and stop it. Then run anel migrate SINGLE with a new folder for "
+                "each machine, and use a new name in ANEL_LEDGER. Finally, delete the old stream and "
+                "folders, and COPY",
+                shell_word(name)));
     }
     if (intent == Intent::adopt) {
         return unusable(std::format(

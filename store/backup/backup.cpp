@@ -10,6 +10,7 @@
 #include "ring/ledger/output/removals.hpp"
 #include "store/backup/backup_steps.hpp"
 #include "store/backup/claim.hpp"
+#include "store/read/copy_list.hpp"
 #include "store/repair/backup_commit.hpp"
 #include "store/verify/ledger_files.hpp"
 
@@ -174,7 +175,7 @@ Result<bool> release_if_complete(const DataFolder& target) {
     return true;
 }
 
-Result<BackupReport> create_backup(const Folders& original, const std::filesystem::path& target, BackupKind kind,
+Result<BackupReport> create_backup(const DataFolder& original, const std::filesystem::path& target, BackupKind kind,
                                    const Progress& progress, const std::function<void()>& claimed) {
     const auto to = ANEL_TRY(open_target(original, target));
     ANEL_TRY(release_if_complete(to));
@@ -184,16 +185,26 @@ Result<BackupReport> create_backup(const Folders& original, const std::filesyste
     marker = {};
     restrict_target(original, to);
     claimed();
+    // An erasure that runs meanwhile must know of this copy before it has any text. A journal that we cannot open may be
+    // of a later release, whose folder we must not change.
+    const ListedCopy copy{CopyKind::backup, place_of_folder(target)};
+    const auto listed = open_to_read(original.path)
+                            .and_then(std::bind_front(snapshot_for, BackupKind::one_time))
+                            .and_then([&](const LedgerSnapshot&) { return list_copy(original, copy); });
     auto report =
         copy_ledger(original.path, target, kind, progress).and_then([&](BackupReport copied) -> Result<BackupReport> {
             const auto folders = ANEL_TRY(DataFolder::open(target, Intent::inspect));
+            ANEL_TRY(write_source(folders, original.path));
+            if (!listed) copied.unlisted = listed.error().cause;
+            else if (original.kind() == FolderKind::backup) copied.unlisted = "its source is a backup itself";
             ANEL_TRY(fill_empty_folders(folders));
             ANEL_TRY(write_contents(folders, folders.data, contents_for(copied)));
             narrow_permissions(original, folders);
             return copied;
         });
     if (report) ANEL_TRY(to.finish_filling());
-    else if (!release_if_complete(to).value_or(true) && clear_target(to)) static_cast<void>(to.finish_filling());
+    else if (!release_if_complete(to).value_or(true) && clear_target(to) && to.finish_filling())
+        static_cast<void>(unlist_copies(original, {copy}));
     return report;
 }
 

@@ -19,6 +19,7 @@ struct BackupReport {
     std::vector<std::string> damage{};       ///< problems with old files that could not be repaired from the source
     std::optional<IndexEntry> last_entry{};  ///< the last round's entry, if the journal has that round
     bool is_unchanged = false;               ///< the update had nothing to copy
+    std::string unlisted{};                  ///< why the list of copies lacks a new backup, if it does
 
     /// Whether the backup's text is complete and unmodified.
     [[nodiscard]] bool is_intact() const { return check.has_all_text(); }

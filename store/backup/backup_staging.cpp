@@ -17,6 +17,7 @@
 #include "ring/ledger/output_settings.hpp"
 #include "store/backup/backup_steps.hpp"
 #include "store/keys/key_files.hpp"
+#include "store/read/copy_list.hpp"
 #include "store/repair/backup_commit.hpp"
 
 namespace anel {
@@ -45,6 +46,7 @@ public:
         ANEL_TRY(stage_checkpoint());
         ANEL_TRY(keep_unchanged_keys());
         ANEL_TRY(copy_rest(source_, to_));
+        ANEL_TRY(write_source(to_, from_.path));
         ANEL_TRY(check_side_files());
         ANEL_TRY(fill_empty_folders(to_));
         return check();

@@ -67,7 +67,7 @@ Result<bool> release_if_complete(const DataFolder& target);
 /// emptied.
 /// @param claimed  is called before the copy begins
 Result<BackupReport> create_backup(
-    const Folders& original, const std::filesystem::path& target, BackupKind kind, const Progress& progress,
+    const DataFolder& original, const std::filesystem::path& target, BackupKind kind, const Progress& progress,
     const std::function<void()>& claimed = [] {});
 
 /// Creates the backup's list of contents from the report, without any file entries yet.

@@ -12,6 +12,7 @@
 #include "ring/ledger/last_backup.hpp"
 #include "ring/ledger/output/output_writer.hpp"
 #include "store/backup/backup_steps.hpp"
+#include "store/read/copy_list.hpp"
 #include "store/read/folder_reader.hpp"
 #include "store/repair/backup_commit.hpp"
 #include "store/verify/ledger_files.hpp"
@@ -159,6 +160,8 @@ Result<BackupReport> update(const fs::path& folder, const Folders& target, const
     const auto source_end = ANEL_TRY(source.end());
     ANEL_TRY(check_continues({source, source_end}, {old, old_end}));
     if (hold != nullptr) hold->move_to(old_end.round, old_end.sequence);
+    static_cast<void>(
+        list_copy(source.folders(), {CopyKind::backup, place_of_folder(target.path)}));  // or the hold names it
     ANEL_TRY(check_source_contents(source));
     const auto end = old_end.output_end;
     verifies = verifies || ANEL_TRY(has_healed_rounds(source, old));
@@ -240,6 +243,8 @@ Result<bool> has_same_journal(const LedgerSnapshot& source, const LedgerSnapshot
 
 Result<bool> has_same_side_files(const DataFolder& from, const Folders& backup, const BackupContents& contents) {
     if (ANEL_TRY(list_side_files(backup)) != contents.side_files) return false;
+    if (read_source(backup) != place_of_folder(from.path)) return false;
+    if (ANEL_TRY(read_copies(from)) != ANEL_TRY(read_copies(backup))) return false;
     auto wanted = ANEL_TRY(list_side_files(from));
     const bool is_of_replica = ANEL_TRY(may_be_of_replica(from));
     // A replica's named readers are not backed up.

@@ -5,6 +5,7 @@
 
 #include "common/text/escape.hpp"
 #include "ring/ledger/data_folder.hpp"
+#include "store/read/copy_list.hpp"
 #include "store/read/reader_names.hpp"
 #include "store/retention/backup_failures.hpp"
 #include "store/verify/backup_contents.hpp"
@@ -14,20 +15,18 @@ namespace {
 
 /// Every way to write a path must give the same text, and nodes must be able to show it.
 std::string text_of_path(const std::filesystem::path& target) {
-    std::error_code error;
-    auto path = std::filesystem::weakly_canonical(std::filesystem::absolute(target, error), error);
-    if (error) path = target;
     std::string text;
-    append_escaped(text, (path / "").parent_path().string());
+    append_escaped(text, place_of_folder(target));
     return text;
 }
 
-Result<std::uint64_t> series_of(const std::filesystem::path& target) {
-    const auto backup = ANEL_TRY(DataFolder::open(target, Intent::inspect));
-    return ANEL_TRY(read_contents(backup)).value_or(BackupContents{}).series;
-}
-
 }  // namespace
+
+Result<std::string> hold_name_of(const std::filesystem::path& target) {
+    const auto backup = ANEL_TRY(DataFolder::open(target, Intent::inspect));
+    const auto series = ANEL_TRY(read_contents(backup)).value_or(BackupContents{}).series;
+    return std::format("{}-{:08x}", name_for_target(text_of_path(target)), series >> 32U);
+}
 
 BackupHold::BackupHold(std::filesystem::path folder, const std::filesystem::path& target)
     : folder_{std::move(folder)}, target_{target}, path_{text_of_path(target)}, stem_{name_for_target(path_)} {}
@@ -45,9 +44,8 @@ void BackupHold::keep_everything() {
 }
 
 void BackupHold::move_to(Round round, Sequence sequence) {
-    const auto series = series_of(target_);
-    if (!series) return;  // the update repairs a damaged list of contents, and we are called again
-    const auto name = std::format("{}-{:08x}", stem_, *series >> 32U);
+    const auto name = hold_name_of(target_).value_or("");
+    if (name.empty()) return;  // the update repairs a damaged list of contents, and we are called again
     error_.reset();
     change([&](const Folders& folders) -> Result<void> {
         if (!ANEL_TRY(raise_reader(folders, name, sequence, round))) {

@@ -16,6 +16,9 @@
 
 namespace anel {
 
+/// Returns the name of the hold for the backup that is in this folder now. Fails like read_contents().
+Result<std::string> hold_name_of(const std::filesystem::path& target);
+
 /// A backup without a hold is better than none, so these functions keep their error for the caller to report.
 class BackupHold {
 public:

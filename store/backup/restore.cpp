@@ -16,6 +16,7 @@
 #include "common/text/lines.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
 #include "store/backup/claim.hpp"
+#include "store/read/copy_list.hpp"
 #include "store/read/erased_list.hpp"
 #include "store/read/erased_text.hpp"
 #include "store/read/reader_names.hpp"
@@ -143,6 +144,8 @@ public:
             return std::unexpected{does_not_fit(backup_, sizes_, folder_, report.error())};
         }
         ANEL_TRY(folder_.finish_filling());
+        if (const auto restored = open_to_read(options_.folder); restored && backup_.has_backup_files())
+            static_cast<void>(list_copies_after_restore(restored->folders, restored->file.identity().id, backup_));
         return report;
     }
 

@@ -1,4 +1,4 @@
-// Erases messages from a data folder beside its running ring, and from backups (docs/internals/decisions/0068).
+// Erases messages from a data folder beside its running ring (docs/internals/decisions/0068).
 //
 // All functions can be interrupted and called again. They fail like FolderReader::read(), or with `unreadable`.
 #pragma once
@@ -6,6 +6,9 @@
 #include <chrono>
 #include <filesystem>
 #include <functional>
+#include <set>
+#include <string>
+#include <vector>
 
 #include "common/base/progress.hpp"
 #include "common/reading/source.hpp"
@@ -15,25 +18,28 @@
 namespace anel {
 
 struct EraseOptions {
-    /// Stores the record of the erasure in the log, and then rotates the output.
-    std::function<ReadResult<void>(const Erasure&)> record_and_rotate;
+    std::function<ReadResult<void>(const Erasure&)> record;  ///< stores the record of the erasure in the log
+    std::function<ReadResult<void>()> rotate;
     std::chrono::milliseconds timeout;  ///< for the ring to trim its journal, or for a backup to be free
     Progress progress = no_progress;
 };
 
 /// Notes the erasure in `.anel/erasing`, and carries it out. The caller must hold lock_out_rewrites().
-/// @return the number of files that have any of its messages
-ReadResult<std::size_t> erase_in_folder(const Folders& folders, const Erasure& erasure, const EraseOptions& options);
+/// @param postponed  an unfinished erasure, which stays noted
+ReadResult<void> erase_in_folder(const Folders& folders, const Erasure& erasure, const EraseOptions& options,
+                                 const Erasure& postponed = {});
 
-/// Erases messages that are already erased in the folder. It first updates a backup that is incremental, or whose
-/// journal or output.txt has one of them, because those cannot be rewritten.
-ReadResult<void> erase_in_backup(const std::filesystem::path& folder, const std::filesystem::path& backup,
-                                 const SequenceSet& sequences, const EraseOptions& options);
+/// Records the erasure, and gets all earlier text out of the journal and its spares. Without sequences, it uses the ring
+/// only if the journal may have any text, and stores a record only if there is nothing else to rotate.
+ReadResult<void> clear_journal(const Folders& folders, const Erasure& erasure, const EraseOptions& options);
 
-/// Waits until no update is running, and returns the backup with its lock.
-ReadResult<DataFolder> lock_backup(const std::filesystem::path& backup, LockKind kind,
-                                   std::chrono::milliseconds timeout);
 /// Returns the listed messages that are in the journal or in output.txt.
 Result<SequenceSet> listed_at_end(const std::filesystem::path& folder, const SequenceSet& listed);
+/// Durably adds messages to `.anel/erased`.
+Result<void> add_to_erased(const Folders& folders, const SequenceSet& sequences);
+
+/// Returns those of the client ids that the ring's table of sessions has.
+Result<std::vector<std::string>> with_sessions(const std::filesystem::path& folder,
+                                               const std::set<std::string, std::less<>>& client_ids);
 
 }  // namespace anel

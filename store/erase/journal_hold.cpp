@@ -8,6 +8,7 @@
 #include "common/files/io/env.hpp"
 #include "common/files/io/retry.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
+#include "ring/ledger/snapshot.hpp"
 #include "store/retention/removed_files.hpp"
 
 namespace anel {
@@ -57,6 +58,24 @@ Result<std::vector<std::string>> JournalHold::held_in(const Folder& folder) cons
         return !status || !held_.contains(status->inode);
     });
     return names;
+}
+
+Result<bool> JournalHold::release_if_blank() {
+    auto ledger = ANEL_TRY(open_to_read(folders_.path));
+    const auto snapshot = ANEL_TRY(LedgerSnapshot::take(std::move(ledger)));
+    bool is_blank = ANEL_TRY(snapshot.end()).output_end == snapshot.journal_begin().output_end &&
+                    snapshot.output().size() == snapshot.output().newest().base;
+    std::vector<std::uint64_t> inodes;
+    const auto look_at = [&](const Segment& segment, std::uint64_t) -> Result<void> {
+        is_blank = is_blank && segment.header().life == 0;
+        inodes.push_back(ANEL_TRY(segment.handle().status()).inode);
+        return {};
+    };
+    ANEL_TRY(snapshot.walk_journal({.segment = look_at}));
+    // An obsolete segment stays until a node trims it.
+    if (!is_blank || ANEL_TRY(held_in(folders_.journal)).size() > inodes.size()) return false;
+    for (const auto inode : inodes) held_.erase(inode);
+    return true;
 }
 
 Result<bool> JournalHold::has_newest_segment() const {

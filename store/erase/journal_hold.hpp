@@ -15,6 +15,9 @@ public:
     /// Opens every file of the journal and every spare.
     static Result<JournalHold> take(const Folders& folders);
 
+    /// Lets go of the journal, and returns true, if its files have never had any text.
+    /// Also fails like open_to_read() or LedgerSnapshot::take().
+    Result<bool> release_if_blank();
     /// Whether the ring still writes to a held file, so that it has to rotate.
     Result<bool> has_newest_segment() const;
     /// Durably deletes the held files that the ring no longer needs, and the copies of old output blocks. Returns the

@@ -1,14 +1,18 @@
 #include "store/erase/rewrite.hpp"
 
+#include <algorithm>
 #include <format>
+#include <set>
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/io/retry.hpp"
 #include "common/hash/crc32c.hpp"
+#include "common/text/escape.hpp"
 #include "ring/ledger/index/text_sums.hpp"
 #include "store/erase/journal_hold.hpp"
 #include "store/read/erased_text.hpp"
 #include "store/repair/healing/rotated_copy.hpp"
+#include "store/retention/disk_space.hpp"
 #include "store/search/word_index.hpp"
 
 namespace anel {
@@ -24,34 +28,49 @@ Result<void> remove_temporary(const Folder& folder, const std::function<bool(con
 
 class FileEraser {
 public:
-    FileEraser(const Folders& folders, const SequenceSet& sequences, bool is_backup, const Progress& progress)
-        : folders_{folders}, sequences_{sequences}, is_backup_{is_backup}, progress_{progress} {}
+    FileEraser(const FolderReader& reader, const SequenceSet& sequences, const Progress& progress)
+        : folders_{reader.folders()}, manifest_{reader.manifest()}, sequences_{sequences}, progress_{progress} {}
 
     /// A compressor checks that its plain file still has its name just before it renames its temporary archive. Once
     /// both are gone, no archive with the old text can appear any more. An indexer creates its temporary file before it
     /// reads the archive, so the same holds for a word index.
-    Result<void> erase(const ListedText& text, std::uint64_t bytes) {
-        const auto number = text.file.number;
-        ANEL_TRY(rewrite({folders_.data, rotated_name(number), bytes, is_backup_}, text));
+    Result<void> erase(const std::vector<ListedText>& files) {
+        remove_abandoned(folders_.data, "archive");
+        std::set<std::string> temporary;
+        for (const auto& text : files) {
+            temporary.insert(temporary_archive_name(text.file.number));
+            try_rewrite(text.file == manifest_.back() ? output_name : rotated_name(text.file.number), text);
+        }
         ANEL_TRY(remove_temporary(folders_.data, [&](const std::string& name) {
-            return name == temporary_archive_name(number) || (is_hidden_name(name) && name.starts_with(".archive.")) ||
-                   (is_backup_ && is_hidden_name(name));
+            return temporary.contains(name) || (is_hidden_name(name) && (is_backup_ || name.starts_with(".archive.")));
         }));
-        ANEL_TRY(rewrite({folders_.data, archive_name(number), bytes, is_backup_}, text));
+        for (const auto& text : files) {
+            if (text.file != manifest_.back()) try_rewrite(archive_name(text.file.number), text);
+        }
         const auto words = ANEL_TRY(folders_.anel.open_folder(words_folder));
         ANEL_TRY(remove_temporary(words, is_hidden_name));
-        ANEL_TRY(remove_word_index(folders_, number));
-        return words.valid() ? words.sync() : Result<void>{};
+        for (const auto& text : files) ANEL_TRY(remove_word_index(folders_, text.file.number));
+        if (words.valid()) ANEL_TRY(words.sync());
+        return outcome_;
     }
 
 private:
+    /// Keeps the first error, so that one file does not keep the others from being erased.
+    void try_rewrite(const std::string& name, const ListedText& text) {
+        const std::uint64_t bytes = text.file == manifest_.back()
+                                        ? folders_.data.size_of(name)
+                                        : manifest_.after(text.file.number).base - text.file.base;
+        auto done = rewrite({folders_.data, name, bytes, is_backup_}, text);
+        if (outcome_) outcome_ = std::move(done);
+    }
+
     Result<void> rewrite(const RotatedCopy& target, const ListedText& text) {
         // A sweep of a node may delete the copy just before it takes its place.
         return retry_on_race([&]() -> Result<void> {
             auto old = ANEL_TRY(StoredText::open(folders_.data, target.name, target.bytes));
             if (!old || ANEL_TRY(old->find_unerased(text, sequences_)).empty()) return {};
-            auto copy =
-                ANEL_TRY(NewFile::create_like(old->file(), folders_.data, {.kind = "archive", .name = target.name}));
+            auto copy = ANEL_TRY(NewFile::create_like(old->file(), folders_.data,
+                                                      {.kind = "archive", .name = target.name, .sweeps = false}));
             ANEL_TRY(write_copy(*old, target, copy));
             old.reset();
             auto freed =
@@ -82,30 +101,70 @@ private:
         return not_stored(target.name);
     }
 
-    const Folders& folders_;
+    DataFolder folders_;
+    Manifest manifest_;
     const SequenceSet& sequences_;
-    bool is_backup_;
     const Progress& progress_;
+    bool is_backup_ = folders_.has_backup_files();
+    Result<void> outcome_;
 };
 
 }  // namespace
 
-ReadResult<std::size_t> erase_in_files(const std::filesystem::path& folder, const SequenceSet& sequences,
-                                       const Progress& progress) {
+ReadResult<void> check_space_to_erase(const std::filesystem::path& folder, const SequenceSet& sequences,
+                                      const std::filesystem::path& ring) {
+    FolderReader reader{folder};
+    ANEL_TRY(reader.refresh());
+    const auto& data = reader.folders().data;
+    std::string largest;
+    std::uint64_t bytes = 0;
+    std::uint64_t in_archives = 0;
+    const auto files = ANEL_TRY(locate_listed(reader, sequences));
+    if (files.empty()) return {};
+    for (const auto& text : files) {
+        const auto number = text.file.number;
+        if (text.file != reader.manifest().back() && data.find(archive_name(number)))
+            in_archives +=
+                sequences.within(text.file.base_sequence.next(), reader.manifest().after(number).base_sequence).count();
+        const std::string plain = text.file == reader.manifest().back() ? output_name : rotated_name(number);
+        for (const auto& name : {plain, archive_name(number)}) {
+            if (data.size_of(name) > bytes) bytes = data.size_of(largest = name);
+        }
+    }
+    constexpr std::uint64_t hash_bytes = 48;    // the hash in an erased line cannot be compressed
+    constexpr std::uint64_t range_bytes = 160;  // in the record, its proof, and the lists
+    const auto& notes = reader.folders().anel;
+    bytes = std::max({bytes, notes.size_of(erased_list_name), notes.size_of(erasure_records_name)});
+    bytes += hash_bytes * in_archives + range_bytes * sequences.ranges().size();
+    const auto disk = disk_space_at(data);
+    const bool is_rings_disk = ANEL_TRY(data.status()).device == find_file(ring).value_or(FileStatus{}).device;
+    const std::uint64_t needed = bytes + (is_rings_disk ? disk.left_to_ring(bytes) : 0);
+    if (needed <= disk.available) return {};
+    const auto word = shell_word(folder.string());
+    const auto way_out =
+        largest.ends_with(".zst") || folder != ring
+            ? "delete old files with anel prune " + word
+            : std::format("have the ring compress it first: anel settings {0} --compress zstd && anel rotate {0}",
+                          word);
+    return read_failure(ReadFault::unreadable,
+                        std::format("rewriting {} needs {} bytes of free space, but its disk has {}. Free more, or {}",
+                                    data.path_of(largest), needed, disk.available, way_out));
+}
+
+ReadResult<void> erase_in_files(const std::filesystem::path& folder, const SequenceSet& sequences,
+                                const Progress& progress) {
     FolderReader reader{folder};
     ANEL_TRY(reader.refresh());
     const auto files = ANEL_TRY(locate_listed(reader, sequences));
-    const DataFolder folders = reader.folders();
-    const Manifest manifest = reader.manifest();
-    reader.close();
-    FileEraser eraser{folders, sequences, folders.has_backup_files(), progress};
-    for (const auto& text : files) {
-        if (text.file == manifest.back())
-            return read_failure(ReadFault::unreadable,
-                                std::format("{} has not been rotated", (folder / output_name).string()));
-        ANEL_TRY(eraser.erase(text, manifest.after(text.file.number).base - text.file.base));
+    if (files.empty()) return {};
+    if (files.back().file == reader.manifest().back() && !reader.folders().has_backup_files()) {
+        return read_failure(ReadFault::unreadable,
+                            std::format("{} has not been rotated", (folder / output_name).string()));
     }
-    return files.size();
+    FileEraser eraser{reader, sequences, progress};
+    reader.close();
+    ANEL_TRY(eraser.erase(files));
+    return {};
 }
 
 }  // namespace anel

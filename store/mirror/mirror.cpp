@@ -12,6 +12,7 @@
 #include "common/files/users/privilege.hpp"
 #include "common/text/lines.hpp"
 #include "ring/ledger/snapshot.hpp"
+#include "store/read/copy_list.hpp"
 #include "store/read/erased_list.hpp"
 #include "store/read/erased_text.hpp"
 
@@ -189,6 +190,7 @@ ReadResult<bool> Mirror::update() {
         ANEL_TRY(saved);
     }
     state_->cursor = cursor;
+    if (listed_in_ != bounds.ledger) list_target(bounds.ledger);
     ANEL_TRY(remove_before(oldest));
     ANEL_TRY(follow_erasures());
     budget_ = update_bytes_max;
@@ -199,6 +201,13 @@ ReadResult<bool> Mirror::update() {
     else if (state_->bytes >= saved_bytes_ + unsaved_bytes_max) ANEL_TRY(save());
     if (copied == Copied::all && !damage_.empty()) return read_failure(ReadFault::damaged, damage_);
     return copied == Copied::all;
+}
+
+void Mirror::list_target(LedgerId ledger) {
+    const auto folders = DataFolder::open(reader_.folders().path, Intent::inspect);
+    if (!folders || folders->kind() == FolderKind::unfinished) return;  // a restore is still writing the list
+    static_cast<void>(list_copy(*folders, {CopyKind::mirror, place_of_folder(path_)}));
+    listed_in_ = ledger;
 }
 
 ReadResult<bool> Mirror::has_same_history() {
@@ -213,7 +222,7 @@ Result<void> Mirror::set_aside(std::string_view why) {
     oldest_ = queued_ = 0;
     unfinished_.clear();
     erased_ = {};
-    erased_version_ = {};
+    listed_ = {};
     // Clear the saved state before moving any files. Otherwise, if we crashed midway, the next run would treat the
     // remaining files as valid.
     ANEL_TRY(save());
@@ -239,10 +248,9 @@ Result<void> Mirror::set_aside(std::string_view why) {
 }
 
 Result<void> Mirror::follow_erasures() {
-    const auto version = reader_.folders().anel.find(erased_list_name).value_or(FileStatus{});
-    const auto changed_ns = reader_.folders().anel.times_of(erased_list_name).value_or(FileTimes{}).changed_ns;
-    if (std::pair{version.inode, changed_ns} == erased_version_) return {};
-    auto listed = ANEL_TRY(read_erased(reader_.folders()));
+    if (ANEL_TRY(listed_.refresh(reader_.folders()))) is_list_followed_ = false;
+    if (is_list_followed_) return {};
+    const auto& listed = listed_.sequences();
     CheckedText source{reader_, listed};
     for (const auto& text : ANEL_TRY(locate_listed(reader_, listed.without(erased_)))) {
         auto copy = ANEL_TRY(target_.open_file(rotated_name(text.file.number), O_RDWR | O_NOFOLLOW));
@@ -266,8 +274,8 @@ Result<void> Mirror::follow_erasures() {
         }
         ANEL_TRY(copy.sync());
     }
-    erased_ = std::move(listed);
-    erased_version_ = {version.inode, changed_ns};
+    erased_ = listed;
+    is_list_followed_ = true;
     return {};
 }
 

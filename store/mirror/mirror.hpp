@@ -54,6 +54,8 @@ private:
     /// Returns nullopt if the state is missing or damaged. Fails with `unsupported` if a later release wrote it.
     Result<std::optional<State>> load();
     Result<void> save();
+    /// Adds the target to the data folder's list of copies, unless that folder is read-only.
+    void list_target(LedgerId ledger);
     ReadResult<bool> has_same_history();
     /// Moves all mirrored files to a new folder, and resets the state.
     Result<void> set_aside(std::string_view why);
@@ -77,8 +79,10 @@ private:
     Folder target_;
     Warn warn_;
     std::optional<State> state_;  ///< unset if the target has no valid state file for this ledger
-    SequenceSet erased_;
-    std::pair<std::uint64_t, std::int64_t> erased_version_;  ///< the inode and change time of that list
+    LedgerId listed_in_;          ///< the ledger to whose list of copies the target was added
+    ErasedList listed_;
+    SequenceSet erased_;  ///< what the target has erased of that list
+    bool is_list_followed_ = true;
     std::uint64_t saved_bytes_ = 0;
     std::uint64_t oldest_ = 0;  ///< the mirror contains no files before this one
     std::uint64_t queued_ = 0;  ///< rotated files up to this one have been added to `unfinished_` since startup

@@ -101,10 +101,9 @@ SequenceSet erase_lines(std::span<char> lines, const SequenceSet& listed) {
     return erased;
 }
 
-ReadAt with_erasures(ReadAt read, SequenceSet listed) {
+ReadAt with_erasures(ReadAt read, const SequenceSet& listed) {
     if (listed.empty()) return read;
-    return [read = std::move(read), listed = std::move(listed)](std::span<std::byte> into,
-                                                                std::uint64_t at) -> Result<std::size_t> {
+    return [read = std::move(read), &listed](std::span<std::byte> into, std::uint64_t at) -> Result<std::size_t> {
         const std::uint64_t begin = ANEL_TRY(begin_of_line(read, at));
         const std::size_t skipped = at - begin;
         Bytes text;

@@ -13,8 +13,8 @@ namespace anel {
 
 /// Erases the listed messages among these whole lines, and returns those that were not erased yet.
 SequenceSet erase_lines(std::span<char> lines, const SequenceSet& listed);
-/// Returns a function that reads like `read`, but with the listed messages erased.
-[[nodiscard]] ReadAt with_erasures(ReadAt read, SequenceSet listed);
+/// Returns a function that reads like `read`, but with the listed messages erased. It must not outlive `listed`.
+[[nodiscard]] ReadAt with_erasures(ReadAt read, const SequenceSet& listed);
 
 /// The rounds of one output file that have listed messages.
 struct ListedText {

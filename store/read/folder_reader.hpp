@@ -11,6 +11,7 @@
 
 #include "common/reading/source.hpp"
 #include "ring/ledger/durable_rounds.hpp"
+#include "store/read/erased_list.hpp"
 
 namespace anel {
 
@@ -133,6 +134,7 @@ private:
     std::string_view repair_hint_ = "; anel verify shows how to repair it";
     std::optional<DurableRounds> rounds_;  ///< unset while the folder is closed
     std::optional<BootId> remote_boot_;    ///< set once another host or VM is seen writing to the folder
+    ErasedList erased_;
     Env::Time check_records_at_;
     Env::Time loaded_until_;
     std::vector<IndexEntry> entries_;

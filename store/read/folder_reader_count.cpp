@@ -20,10 +20,10 @@ Result<bool> are_consecutive(DurableRounds& rounds, IndexEntry entry, Round last
 }
 
 /// Returns nullopt if the text may differ from the list: during an erasure, and in a backup, whose updates erase nothing.
-Result<std::optional<std::uint64_t>> count_erased(const DataFolder& folders, const SequenceRange& range) {
-    const auto listed = read_erased(folders);
-    if (!listed || ANEL_TRY(folders.anel.has(erasing_name))) return std::nullopt;
-    const std::uint64_t erased = listed->within(range.first, range.last).count();
+Result<std::optional<std::uint64_t>> count_erased(const DataFolder& folders, ErasedList& listed,
+                                                  const SequenceRange& range) {
+    if (!listed.refresh(folders) || ANEL_TRY(folders.anel.has(erasing_name))) return std::nullopt;
+    const std::uint64_t erased = listed.sequences().within(range.first, range.last).count();
     if (erased > 0 && folders.has_backup_files()) return std::nullopt;
     return erased;
 }
@@ -43,7 +43,7 @@ Result<std::optional<std::uint64_t>> FolderReader::count_without_reading(const S
     const bool has_times = search.since != 0 || search.until != 0;
     if (has_times && to->rising_from > from->round) return std::nullopt;  // a clock went back
     if (!ANEL_TRY(are_consecutive(*rounds_, *from, to->round))) return std::nullopt;
-    return ANEL_TRY(count_erased(folders(), *search.counted)).transform([&](std::uint64_t erased) {
+    return ANEL_TRY(count_erased(folders(), erased_, *search.counted)).transform([&](std::uint64_t erased) {
         return last.value - first.value + 1 - erased;
     });
 }

@@ -12,6 +12,11 @@ namespace anel {
 
 class SequenceSet {
 public:
+    [[nodiscard]] static SequenceSet all() {
+        SequenceSet set;
+        set.add({1}, {INT64_MAX});
+        return set;
+    }
     void add(Sequence first, Sequence last);
     void add(Sequence one) { add(one, one); }
     void add(const SequenceSet& other);
@@ -25,6 +30,8 @@ public:
     [[nodiscard]] bool contains(Sequence one) const { return first_from(one) == one; }
 
     [[nodiscard]] SequenceSet without(const SequenceSet& other) const;
+    /// Like without(), this takes time for each range of this set, and hardly any for a large `other`.
+    [[nodiscard]] SequenceSet also_in(const SequenceSet& other) const { return without(without(other)); }
     [[nodiscard]] SequenceSet within(Sequence first, Sequence last) const;
     /// For example, "sequences 5, 7 to 9". It names at most ten ranges.
     [[nodiscard]] std::string text() const;

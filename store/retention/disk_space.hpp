@@ -15,6 +15,8 @@ struct DiskSpace {
 
     /// The threshold for the low-space warning: 10% of the disk, up to 1 GiB.
     [[nodiscard]] std::uint64_t reserve() const { return std::min(size / 10, std::uint64_t{1} << 30U); }
+    /// What a temporary copy of this size must leave free for the ring.
+    [[nodiscard]] std::uint64_t left_to_ring(std::uint64_t copy_bytes) const { return std::min(copy_bytes, reserve()); }
     [[nodiscard]] bool is_low() const { return available < reserve(); }
     /// Whether there is enough free space to let the output exceed its limit until pending files are compressed.
     [[nodiscard]] bool has_headroom() const { return available >= 3 * reserve(); }

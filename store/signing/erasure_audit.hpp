@@ -15,8 +15,8 @@ public:
     /// Call this for each message that is hashed, in order.
     void take(const ParsedMessage& message) {
         if (message.is_erased) return erased_.add(message.sequence);
-        if (const auto named = erased_.empty() ? std::nullopt : erased_by(message))
-            records_.emplace_back(message.sequence, named->without(named->without(erased_)));
+        if (const auto named = erased_.empty() ? std::nullopt : erasure_in(message); named && named->copy == LedgerId{})
+            records_.emplace_back(message.sequence, named->sequences.also_in(erased_));
     }
 
     /// Call this once the report says which messages are as signed.

@@ -22,6 +22,7 @@
 #include "store/read/folder_reader.hpp"
 #include "store/signing/erasure_audit.hpp"
 #include "store/signing/heads_folder.hpp"
+#include "store/signing/proof.hpp"
 
 namespace anel::signing {
 namespace {
@@ -295,9 +296,45 @@ private:
     Bytes bytes_;
 };
 
+/// Returns the sequences of the audited tree that a proven record names. After a restore, the same numbers belong to other
+/// messages, and nothing signed says from where on. So a record of another tree has to name this tree's ledger.
+SequenceSet named_by_proof(const Proof& proof, const Origin& audited) {
+    const auto& origin = proof.head.origin;
+    MessageParser parser{{.round = {}, .first = proof.sequence(), .count = 1, .text = proof.leaf}};
+    const auto* message = parser.next();
+    const auto erasure = message != nullptr ? erasure_in(*message) : std::nullopt;
+    if (!erasure) return {};
+    if (erasure->copy != LedgerId{})
+        return origin != audited && erasure->copy == audited.ledger ? erasure->sequences : SequenceSet{};
+    if (origin.ledger != audited.ledger) return {};
+    return erasure->sequences.within({1}, {proof.sequence().value - 1});
+}
+
+/// A copy may end before the record of an erasure, and then has only its proof.
+void accept_proven_erasures(const FolderReader& reader, const PublicKey& key, HeadsReport& report) {
+    SequenceSet unsigned_yet;
+    for (const auto& record : read_stored_records(reader.folders()).value_or(std::vector<StoredRecord>{})) {
+        if (record.erasure.sequences.also_in(report.unrecorded).empty()) continue;
+        unsigned_yet.add(record.erasure.sequences);
+        const auto proof = open_proof(record.proof, key);
+        if (!proof) continue;
+        auto named = named_by_proof(*proof, report.newest->origin).also_in(report.unrecorded);
+        if (named.empty()) continue;
+        report.unrecorded = report.unrecorded.without(named);
+        report.erasures.push_back({std::move(named), proof->sequence()});
+    }
+    report.awaits_signer = report.unrecorded.without(unsigned_yet).empty();
+}
+
 std::string unrecorded_text(const HeadsReport& report) {
     const auto text = "erased without a signed record: " + report.unrecorded.text();
     if (report.allows_unrecorded) return text;
+    if (report.awaits_signer) {
+        return text +
+               ". The record is not yet signed in this tree: let anel sign catch up, and run the anel erase command "
+               "again, with "
+               "--heads";
+    }
     return text + (report.is_of_excerpt
                        ? ". If the record comes after this excerpt, check it there, and add --allow-erased"
                        : ". After a recent erasure, let anel sign catch up");
@@ -372,6 +409,7 @@ Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::
     FolderReader reader{folder};
     reader.omit_repair_hints();
     auto report = audit_messages(reader, files, of_heads, progress);
+    if (report && !report->unrecorded.empty() && reader.refresh()) accept_proven_erasures(reader, key, *report);
     if (!report) {
         const bool has_no_ledger = report.error().fault == ReadFault::no_ledger;
         of_heads.differing.push_back(

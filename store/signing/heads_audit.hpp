@@ -48,7 +48,8 @@ struct HeadsReport {
     std::vector<std::string> strays;
     std::vector<std::string> unreadable;  ///< errors for the files of an excerpt that cannot be read to their end
     std::vector<RecordedErasure> erasures;
-    SequenceSet unrecorded;  ///< erased messages that no signed record names
+    SequenceSet unrecorded;      ///< erased messages that no signed record names
+    bool awaits_signer = false;  ///< the folder claims that their records exist, and only lack a signature
     bool allows_unrecorded = false;
     bool is_of_excerpt = false;
     /// The number of bytes of extra text before the first message and after the last message. Such text is not an

@@ -1,8 +1,10 @@
 #include "store/verify/ledger_files.hpp"
 
+#include "common/files/io/durable_file.hpp"
 #include "ring/ledger/last_backup.hpp"
 #include "ring/ledger/output_settings.hpp"
 #include "store/keys/shared_key_files.hpp"
+#include "store/read/copy_list.hpp"
 #include "store/read/erased_list.hpp"
 #include "store/read/reader_names.hpp"
 #include "store/verify/backup_contents.hpp"
@@ -31,6 +33,10 @@ Result<bool> may_be_of_replica(const DataFolder& folders) {
 Result<void> copy_side_files(const DataFolder& from, const DataFolder& to, CopyPurpose purpose, Sequence end) {
     ANEL_TRY(copy_settings(from, to));
     ANEL_TRY(copy_erased(from, to, end));
+    for (const auto* name : {erasure_records_name, copy_list_name, offsite_erased_name}) {
+        if (const auto file = ANEL_TRY(from.anel.open_file(name, O_RDONLY | O_NONBLOCK)); file.valid())
+            ANEL_TRY(copy_whole(file, to.anel, name));
+    }
     ANEL_TRY(copy_backup_time(from, to));
     // The keys must be copied, because a ring that has no keys accepts any client.
     ANEL_TRY(copy_keys(from, to));

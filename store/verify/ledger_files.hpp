@@ -5,7 +5,9 @@
 //     manifest.*, index/, settings    copied                   copied         copied
 //     clients/, server.*, page.token  copied                   copied         copied
 //     last-backup, last-upload        copied                   copied         copied
-//     erased                          copied                   copied         copied
+//     erased, erasure-records         copied                   copied         copied
+//     copies, offsite-erased          copied                   copied         copied
+//     source                          written anew             -              -
 //     keys                            copied                   -              copied
 //     readers/                        unless of a replica      copied         copied
 //     replica, newcomer, founder      -                        -              copied

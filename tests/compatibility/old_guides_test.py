@@ -30,6 +30,7 @@ class OldGuides(unittest.TestCase):
         for library in "client/python", "client/node":
             shutil.rmtree(self.old / library)
             shutil.copytree(REPOSITORY / library, self.old / library)
+        self.edit("docs/guides/erase.md", "erased 1 message in 1 file", "erased 1 message here")  # see the changelog
         self.edit("tests/integration/install/client_test.py", r"(add_subdirectory\(|SOURCE_DIR )\{REPOSITORY\}", rf"\1{REPOSITORY}")
 
     def edit(self, name, pattern, replacement):

@@ -70,14 +70,14 @@ class Runner(unittest.TestCase):
 
     def test_a_source_selects_the_tests_at_the_same_path_whatever_their_kind(self):
         for path in "store/erase", "store/erase/rewrite.cpp":
-            self.assertCountEqual(self.chosen_by(path), ["store.erase.unit", "store.erase.erase"])
+            self.assertCountEqual(self.chosen_by(path), ["store.erase.unit", "store.erase.erase", "store.erase.backups", "store.erase.leftovers"])
         self.assertLessEqual({"store.erase.interruptions", "store.erase.nats"}, set(self.chosen_by("store/erase", "full")))
         self.assertEqual(self.chosen_by("store/repair/healing/heal.cpp"), self.chosen_by("tests/store/repair"))
         self.assertIn("common.os.unit", self.chosen_by("common/os"))  # although it is in the second tier
         self.assertLessEqual({"ring.core.unit", "ring.ledger.unit"}, set(self.chosen_by("ring")))
 
     def test_a_command_also_selects_the_tests_of_the_code_that_does_its_work(self):
-        self.assertLessEqual({"programs.anel.first_use", "store.erase.erase"}, set(self.chosen_by("programs/anel/erase.cpp")))
+        self.assertLessEqual({"programs.anel.first_use", "store.erase.erase"}, set(self.chosen_by("programs/anel/erase/command.cpp")))
         self.assertNotIn("store.erase.erase", self.chosen_by("programs/anel/prune.cpp"))
 
     def test_every_source_folder_has_tests(self):

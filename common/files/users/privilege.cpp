@@ -290,6 +290,16 @@ Result<void> add_target_folder(const fs::path& folder) {
     return {};
 }
 
+Result<void> add_copy_folder(const fs::path& folder) {
+    if (guard == nullptr || std::ranges::contains(guard->places, name_of_place(folder), &Place::name)) return {};
+    const PermissionScope caller{User::caller};
+    const PathWalk walk{folder};
+    if (!guard->owner || owner_of(walk).st_uid != guard->owner->account.uid) return add_target_folder(folder);
+    ANEL_TRY(check_links(walk, folder, guard->owner->account.uid));
+    add_place(walk, {.name = name_of_place(folder), .is_guarded = true, .user = guard->owner->account.uid});
+    return {};
+}
+
 Result<fs::path> add_target_file(const fs::path& file) {
     const PermissionScope caller{User::caller};
     constexpr int links_max = 40;  // as in Linux

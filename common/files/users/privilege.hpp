@@ -45,6 +45,9 @@ void leave_data_folder();
 /// Registers a target folder, such as a backup destination, which the command writes to with the caller's permissions.
 /// The folder need not exist. Fails with `folder_unusable` if the path contains another user's link.
 Result<void> add_target_folder(const std::filesystem::path& folder);
+/// Like add_target_folder(), for an existing copy of the data folder. If it has the same owner, it is used as that user,
+/// until leave_data_folder().
+Result<void> add_copy_folder(const std::filesystem::path& folder);
 /// Like add_target_folder(), for a single file that may be a link. Returns the resolved path.
 /// Fails with `folder_unusable` if the path contains another user's link.
 Result<std::filesystem::path> add_target_file(const std::filesystem::path& file);

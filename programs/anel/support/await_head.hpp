@@ -5,8 +5,10 @@
 #include <string>
 
 #include "common/base/try.hpp"
+#include "common/reading/tailer.hpp"
 #include "programs/shared/cli/console.hpp"
 #include "store/signing/head_list.hpp"
+#include "store/signing/proof.hpp"
 
 namespace anel::command {
 
@@ -32,6 +34,17 @@ inline Result<CoveredHeads> await_head(const std::string& heads, Sequence wanted
         std::format(
             "no signed head in {} covers sequence {}: there is no such message, or anel sign has not reached it yet",
             heads, wanted.value));
+}
+
+/// Fails like MessageSource::read() or Prover.
+inline ReadResult<signing::Proof> make_proof(MessageSource& source, signing::Prover prover) {
+    while (const auto range = prover.next_range()) {
+        for (Tailer tailer{source, {.start = range->first, .last = range->last}}; !tailer.is_done();) {
+            const auto rounds = ANEL_TRY(tailer.next(std::chrono::seconds{1}));
+            for (const auto& round : rounds) ANEL_TRY(prover.take(round));
+        }
+    }
+    return prover.finish();
 }
 
 }  // namespace anel::command

@@ -19,8 +19,12 @@ Result<void> RotatedCopy::write(NewFile& copy, const std::function<Result<void>(
         ANEL_TRY(fill(text, at));
         const BytesView stored = is_archive ? ANEL_TRY(encoder.frame(text)) : BytesView{text};
         // Like compression, leave space for the ring, and avoid one large sync that would stall the journal's.
-        if (!is_in_backup && written + 2 * stored.size() > disk_space_at(data).available)
-            return failure(ErrorCode::disk_full, "a copy of it would take more than half of the free space");
+        if (const auto disk = is_in_backup ? DiskSpace{} : disk_space_at(data);
+            stored.size() + disk.left_to_ring(written + stored.size()) / 2 > disk.available) {
+            return failure(ErrorCode::disk_full,
+                           std::format("a copy of {} would leave too little space for the ring", data.path_of(name)),
+                           "free some space, and run this command again");
+        }
         ANEL_TRY(copy.append({stored}));
         copy.start_write_back({written, written + stored.size()});
         written += stored.size();

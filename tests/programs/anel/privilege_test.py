@@ -118,7 +118,7 @@ class DataFolder(AsRoot):
         """A backup with every kind of file."""
         folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="anel-privilege-")))
         cls.model = folder / "model"
-        with Ring(BINARIES, nodes=1, settings={"ANEL_COMPRESS": "zstd"}) as ring:
+        with Ring(BINARIES, nodes=1, settings={"ANEL_COMPRESS": "zstd", "ANEL_FORMAT": "jsonl"}) as ring:
             def anel(*words):
                 done = ring.anel(*map(str, words), cwd=folder)
                 assert done.returncode == 0, done.stderr
@@ -150,6 +150,7 @@ class DataFolder(AsRoot):
         os.chown(self.data, OWNER, OWNER)
         self.run_ok("repair data --adopt")
         shutil.rmtree(self.data / ".anel.old-1")
+        (self.data / ".anel/copies").write_text("anel copies 1\n", encoding="ascii")  # it has listed the model
         segments = set(self.data.glob(".anel/journal/[0-9]*"))
         self.run_ok("aneld", until=lambda: (self.data / ".anel/words2/1").exists()
                   and {path for path in self.data.glob(".anel/journal/*") if path.name.isdigit()} - segments)
@@ -212,6 +213,16 @@ class DataFolder(AsRoot):
         self.run_ok("repair data --adopt")
         self.assertEqual(owners(self.data), {OWNER})
         self.assertTrue(self.run_ok("read data --raw").endswith("more\nmost\n"))
+
+    def test_an_erasure_keeps_the_owner_of_each_backup(self):
+        self.out.chmod(0o700)
+        for name in "roots", "owners":
+            self.run_ok(f"backup data out/{name}")
+        give(self.out / "owners", OWNER)
+        with Ring(BINARIES, nodes=1, settings={"ANEL_DATA": str(self.data)}):
+            wait_until(lambda: self.run_command("status data --healthy")[0] == 0, "the node serves")
+            self.assertRegex(self.run_ok("erase data --grep last --reason test --yes"), "1 in .*/roots and 1 in .*/owners")
+        self.assertEqual([owners(folder) for folder in (self.data, self.out / "roots", self.out / "owners")], [{OWNER}, {0}, {OWNER}])
 
     def test_files_are_repaired_from_a_backup_that_only_root_can_read(self):
         self.out.chmod(0o700)

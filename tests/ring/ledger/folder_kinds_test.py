@@ -39,9 +39,9 @@ empty live replica restored backup moved unfinished partial mirror excerpt earli
 2     0    0       1        1      0!    2!         1!      2      2       1       | repair data --from backup --dry-run
 2     0    2       2        0*     0*    2!         0!*     2      0*      0*      | repair data --adopt
 2     0    2       2        0      0     2!         0!      2      0       0       | repair data --adopt --dry-run
-2     0    0       0        0      0!    2!         2!      2      2       1       | backup data copied
+2     0*   0       0        0      0!    2!         2!      2      2       1       | backup data copied
 2     0*   0*      0*       0      0!*   2!         2!      2      2       1       | backup data copied --update
-0*    2    2       2        0      2     2          0*      2      2       1       | backup backup data --update
+0*    2    2       2        0*     2     2          0*      2      2       1       | backup backup data --update
 2     2    2       2        0      2     0          2       2      2       1       | restore data back
 2     0*   0*      0*       0*     2!    2!         2!      2      2       1       | migrate data a b
 0     1    2       2        1      1     1          1       2      1       1       | reset data

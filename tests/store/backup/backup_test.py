@@ -272,7 +272,7 @@ class Incomplete(WithRing):
 
     def test_anel_restore_never_silently_accepts_a_damaged_backup(self):
         # A restore writes a new `ledger`, and the journal has the entries of the newest index.
-        dispensable = {".anel/verified", ".anel/last-backup", ".anel/ledger", ".anel/index/4"}
+        dispensable = {".anel/verified", ".anel/last-backup", ".anel/ledger", ".anel/index/4", ".anel/source", ".anel/copies"}
         for name, good in files_of(self.backup).items():
             for bad in {None, good[:len(good) // 2], self.stale.get(name)} - {good}:
                 with self.subTest(name=name, size=bad and len(bad)):

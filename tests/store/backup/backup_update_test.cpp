@@ -154,8 +154,10 @@ void add_fingerprint(const simulation::SimFile& file, std::string& to) {
 void cut_the_power_at_each_step(const Case& one, bool has_links) {
     RecordingDisk disk;
     if (!has_links) {
-        disk.put(one.backup.path());
-        must_update(one.original.path(), disk.folder());
+        for (int run = 0; run < 2; ++run) {  // only the first one adds the target to the list of copies
+            disk.put(one.backup.path());
+            must_update(one.original.path(), disk.folder());
+        }
         const auto first = std::ranges::find(disk.calls(), FileCall::link) - disk.calls().begin();
         disk.fail({static_cast<std::size_t>(first), EPERM, Fault::Mode::persistent});
     }

@@ -7,9 +7,9 @@ import shutil
 import subprocess
 
 import anel
-from tests.support.erasure import files_with
+from tests.support.erasure import delete_named, files_with
 from tests.support.process import BINARIES, Ring, main, wait_until
-from tests.support.reading import SingleNodeRing, change, exported, json_rows, lines, payload_of, remove_on_purpose, run
+from tests.support.reading import SingleNodeRing, change, exported, json_rows, payload_of, run
 from tests.support.readers import ANEL
 from tests.support.ring import request_text
 from tests.support.signing import SigningTest
@@ -47,8 +47,10 @@ class Erasing(WithSecrets):
     def test_the_text_is_gone_and_every_reader_skips_it(self):
         cursor = json_rows(self.run_ok("read", self.data, "--sequence", 3, "--json", "--show-cursor"))[0]["cursor"]
         printed = self.erase_ok()
-        self.assertIn("erased 4 messages in 3 files; recorded as sequence 13\n", printed)
-        self.assertRegex(printed, "Out of reach: other backups.*\n.*guessable secret must still be changed")
+        self.assertIn("erased 4 messages here; recorded as sequence 13\n", printed)
+        self.assertRegex(printed, "output.txt was rotated: its other messages are in output.000003.txt")
+        self.assertIn("the sender's client id writer stays", printed)
+        self.assertRegex(printed, "Out of reach: exports, excerpts, reports.*unlisted copies.*\n.*must still be changed")
         left = [*KEPT, RECORD]
         for options, expected in (([], left), (["-n", 3], left[-3:]), (["--count", 3], left[:3]),
                                   (["--exclude", "note 1"], left[1:6] + left[8:]),
@@ -82,16 +84,19 @@ class Erasing(WithSecrets):
         self.erase_ok()
         self.assertEqual(self.run_ok("prove", 4, self.data, "--heads", self.heads), proof)
         self.assert_fails(run("prove", 3, self.data, "--heads", self.heads), 1, "sequence 3 was erased")
-        self.assert_caught(self.data, "erased without a signed record: sequences 3, 6, 9, 12.*let anel sign catch up")
+        self.assert_caught(self.data, "erased without a signed record: sequences 3, 6, 9, 12.*not yet signed.*let anel sign catch up")
         self.sign(self.data, "--unnamed")
         self.assertIn(b"erased: sequences 3, 6, 9, 12, as recorded in sequence 13\n",
                       self.run_ok("verify", self.data, "--heads", self.heads, "--public-key", self.public))
 
     def test_a_refusal_or_a_preview_changes_nothing(self):
         before = files_with(SECRET, self.data)
-        self.assertEqual(self.erase("--where", "customer=c0")[:2], (1, b"would erase 4 messages: sequences 3, 6, 9, 12\n"))
+        code, printed, _ = self.erase("--where", "customer=c0")
+        self.assertEqual((code, printed.splitlines()[0]), (1, b"would erase 4 messages: sequences 3, 6, 9, 12"))
+        self.assertRegex(printed, rb"client id writer stays.*\nOut of reach: exports")
         for options, why in ((["--yes"], "nothing is selected"), (["-n", 1], "-n"), (["--since", "1h"], "every run selects the same"),
                              (["--until", "today"], "every run selects the same"), (["--sequence", "3.."], "N or N..M"),
+                             (["--sequence", 3, "--heads", self.heads], "--heads"),
                              (["--sequence", 13], "no sequence 13"), (["--sequence", 3, "--also", self.data], "is not a backup")):
             self.assertRegex(self.erase(*options)[2], why)
             self.assertEqual(self.erase(*options)[0], 2)
@@ -114,8 +119,11 @@ class Erasing(WithSecrets):
         wait_until(lambda: len(files_with(SECRET, running, stopped)) == 6, "both mirrors have the text")
         mirrors[1].terminate()
         mirrors[1].wait()
+        code, _, errors = self.erase()
+        self.assertEqual((code, errors.count("\n"), files_with(SECRET, running)), (1, 1, []))
+        self.start(*re.search("or run anel (mirror .*) until", errors)[1].split())
+        wait_until(lambda: not files_with(SECRET, stopped), "the stopped mirror has caught up")
         self.erase_ok()
-        self.start("mirror", self.data, stopped)
         expected = self.run_ok("read", self.data)
         for target in running, stopped:
             wait_until(lambda target=target: b"".join(path.read_bytes() for path in sorted(target.glob("output.0*"))) == expected,
@@ -128,7 +136,7 @@ class Erasing(WithSecrets):
         wait_until(lambda: len(files_with(SECRET, target)) == 3, "the mirror has the text")
         mirror.terminate()
         mirror.wait()
-        self.erase_ok()
+        self.assertEqual(self.erase()[0], 1)
         expected = self.run_ok("read", self.data, "--sequence", "1..4")
         self.ring.stop()
         (self.data / "output.000001.txt.zst").write_bytes(b"")
@@ -137,7 +145,9 @@ class Erasing(WithSecrets):
         self.assertEqual((target / "output.000001.txt").read_bytes(), expected)
 
     def test_healing_from_an_older_backup_does_not_bring_it_back(self):
-        self.run_ok("backup", self.data, self.backup)
+        self.run_ok("backup", self.data, self.workdir / "listed")
+        (self.workdir / "listed").rename(self.backup)
+        self.run_ok("backup", "--forget-gone", self.data)
         self.erase_ok()
         expected = self.run_ok("read", self.data)
         self.ring.stop()
@@ -162,72 +172,28 @@ class Erasing(WithSecrets):
         self.run_ok("repair", "--adopt", self.data)
         self.ring.start()
         code, _, errors = self.erase()
-        named = re.findall(r"anel erase: (.*) may still have the text; delete it", errors)
-        self.assertEqual((code, len(named)), (1, 2), errors)
-        subprocess.run(["rm", "-r", *named], check=True)
-        self.erase_ok()
-
-
-class Backups(WithSecrets):
-    def update(self, *options):
-        self.run_ok("backup", "--update", *options, self.data, self.backup)
-
-    def test_also_erases_in_a_backup_that_can_then_be_updated_and_restored(self):
-        self.update()
-        self.run_ok("backup", self.data, self.workdir / "once")
-        remove_on_purpose(self.data / "output.000001.txt.zst")
-        self.assertIn(f"erased 4 messages in {self.backup}\n", self.erase_ok("--also", self.backup, "--also", self.workdir / "once"))
-        self.assertEqual(files_with(SECRET, self.backup, self.workdir / "once"), [])
-        self.update("--verify")
-        self.run_ok("restore", self.backup, self.workdir / "restored")
-        self.assertEqual(self.run_ok("read", self.workdir / "restored", "--raw"), lines([*KEPT, RECORD]))
-
-    def test_a_routine_update_never_erases_and_the_backup_is_named(self):
-        self.update()
-        code, _, errors = self.erase()
-        self.assertEqual(code, 1)
-        wait_until(lambda: not self.ring.file(3).exists(), "the file that was output.txt is an archive")
-        for options in [], ["--verify"]:
-            self.update(*options)
-            self.assertEqual(self.run_ok("read", self.backup, "--raw"), lines([*EVENTS, RECORD]))
-        restored = self.workdir / "restored"
-        self.assertRegex(self.run_ok("restore", self.backup, restored).decode(),
-                         "back now: sequences 3, 6, 9, 12\n.*later erasure.* is undone")
-        self.run_ok("verify", restored)
-        self.assertEqual(self.erase("--sequence", 1, "--also", self.backup, "--yes")[0], 1)
-        self.assertEqual(self.run_ok("read", self.backup, "--grep", SECRET.decode(), "-c"), b"4\n")
-        self.assertEqual(self.erase(*re.search("erase that with (.*)", errors)[1].split(), "--yes")[::2], (0, ""))
-        self.assertEqual(files_with(SECRET, self.data, self.backup), [])
-
-    def test_a_record_that_only_the_backup_has_is_never_erased(self):
-        self.erase_ok()
-        self.update()
-        wait_until(lambda: not self.ring.file(3).exists(), "the file with the record is an archive")
-        for number in 1, 2, 3:
-            remove_on_purpose(f"{self.ring.file(number)}.zst")
-        for _ in range(2):
-            self.assertEqual(self.erase("--sequence", "11..13", "--also", self.backup, "--yes")[::2], (0, ""))
-        self.assertEqual(self.run_ok("read", self.backup, "--sequence", "11..13", "--raw"), lines([RECORD]))
-
-    def test_a_backup_that_is_away_is_named_until_its_hold_is_removed(self):
-        self.update()
-        shutil.rmtree(self.backup)
-        code, _, errors = self.erase()
-        self.assertEqual(code, 1)
-        self.run_ok(*re.search("run: anel (.*)", errors)[1].split())
+        self.assertEqual((code, len(delete_named(errors))), (1, 2), errors)
         self.erase_ok()
 
 
 class Rings(SigningTest):
-    def test_a_ring_with_keys_needs_one_that_may_push(self):
+    def test_a_ring_with_keys_needs_none_but_takes_one(self):
         with Ring(BINARIES, 1, settings={"ANEL_FORMAT": "jsonl"}, keys=["writer"]) as ring:
             ring.wait_healthy()
-            self.run_ok("send", "--nodes", ring.addresses(), "--key", ring.key_file("writer"), SECRET.decode())
-            erase = ["erase", ring.data, "--grep", "hunter2", "--reason", "why", "--yes"]
-            self.assert_fails(run(*erase), 1, "cannot store the record.*key")
-            self.run_ok("verify", ring.data)
-            self.run_ok(*erase, "--key", ring.key_file("writer"))
-            self.assertEqual(files_with(SECRET, ring.data), [])
+            for key in [], ["--key", ring.key_file("writer")]:
+                self.run_ok("send", "--nodes", ring.addresses(), "--key", ring.key_file("writer"), SECRET.decode())
+                self.run_ok("erase", ring.data, "--grep", "hunter2", "--reason", "why", "--yes", *key)
+                self.assertEqual(files_with(SECRET, ring.data), [])
+
+    def test_a_new_jsonl_ledger_rotates_at_1_gib_unless_a_setting_says_otherwise(self):
+        ring = self.filled(0, "jsonl")
+        for options, expected in (([], b"a new file at 1GiB, no retention limit, not compressed"),
+                                  (["--compress", "zstd"], b"at 256MiB"), (["--retention-bytes", "80MiB"], b"at 10MiB"),
+                                  (["--retention-bytes", 0, "--compress", "off"], b"at 1GiB"),
+                                  (["--output-bytes", 0], b"no rotation")):
+            self.assertRegex(self.run_ok("settings", ring.data, *options).splitlines()[-1], expected)
+        for other in self.filled(0, "classic"), self.filled(0, "jsonl", ANEL_OUTPUT_BYTES="0"):
+            self.assertIn(b"no rotation", self.run_ok("settings", other.data))
 
     def test_a_classic_ledger_refuses_and_its_way_out_works(self):
         old, new = self.filled(0), self.enterContext(SingleNodeRing("jsonl"))

@@ -8,6 +8,7 @@
 #include "ring/core/output_format.hpp"
 #include "store/erase/erase.hpp"
 #include "store/erase/rewrite.hpp"
+#include "store/read/copy_list.hpp"
 #include "store/read/erased_text.hpp"
 #include "store/retention/compress.hpp"
 #include "store/retention/retention_thread.hpp"
@@ -139,6 +140,40 @@ BOOST_AUTO_TEST_CASE(a_sequence_set_behaves_like_a_set_of_numbers) {
     for (const auto* list : {"0", "3..2", "1..", "..2", "1,,2", "x", "-1"}) BOOST_TEST(!SequenceSet::parse(list), list);
 }
 
+BOOST_AUTO_TEST_CASE(stored_records_and_listed_copies_read_back_and_survive_any_damage) {
+    const SecretLedger ledger;
+    const auto folders = DataFolder::open(ledger.folder.path(), Intent::erase).value();
+    std::mt19937_64 random{1};
+    const auto any_text = [&] {
+        std::string text(random() % 20, ' ');
+        for (auto& byte : text) byte = static_cast<char>(1 + random() % 127);
+        return text;
+    };
+    std::vector<StoredRecord> records;
+    std::vector<ListedCopy> copies;
+    for (std::uint64_t turn = 1; turn <= 40; ++turn) {
+        records.push_back(
+            {{random()}, {turn}, {set_of(turn % 3 == 0 ? "" : "1,5..9"), any_text(), {turn % 2}}, any_text()});
+        copies.push_back({static_cast<CopyKind>(turn % 2), std::format("/{}/{}", turn, any_text())});
+        BOOST_REQUIRE(list_copy(folders, copies.back()));
+    }
+    BOOST_REQUIRE(add_stored_records(folders, records));
+    const auto fields = [](const StoredRecord& one) {
+        return std::tie(one.ledger, one.sequence, one.erasure.sequences, one.erasure.reason, one.erasure.copy,
+                        one.proof);
+    };
+    BOOST_TEST(std::ranges::equal(read_stored_records(folders).value(), records, {}, fields, fields));
+    BOOST_TEST((read_copies(folders).value() == copies));
+    for (int turn = 0; turn < 300; ++turn) {
+        for (const auto* name : {erasure_records_name, copy_list_name}) {
+            const auto file = folders.anel.open_file(name, O_RDWR).value();
+            BOOST_REQUIRE(
+                file.write({as_bytes(any_text())}, 30 + random() % (file.status().value().bytes - 30), "test"));
+        }
+        BOOST_TEST((read_stored_records(folders) && read_copies(folders)));
+    }
+}
+
 BOOST_AUTO_TEST_CASE(an_erased_line_keeps_its_length_its_crc_and_its_hash) {
     std::mt19937_64 random{1};
     for (int turn = 0; turn < 2000; ++turn) {
@@ -190,7 +225,7 @@ BOOST_AUTO_TEST_CASE(verify_reports_no_damage_if_it_is_paused_at_any_step) {
 }
 
 BOOST_AUTO_TEST_CASE(an_erasure_can_be_repeated_after_a_power_cut_at_any_step) {
-    const EraseOptions options{.record_and_rotate = {}, .timeout = {}};
+    const EraseOptions options{.record = {}, .rotate = {}, .timeout = {}};
     const auto erase = [&](const std::filesystem::path& folder) {
         const auto done = erase_in_folder(open_to_read(folder).value().folders, {set_of("2"), "why"}, options);
         BOOST_REQUIRE_MESSAGE(done.has_value(), (done ? "" : done.error().text));

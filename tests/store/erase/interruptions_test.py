@@ -3,6 +3,7 @@
 import concurrent.futures
 import itertools
 import os
+import shutil
 import subprocess
 
 from tests.support.erasure import files_with
@@ -18,6 +19,7 @@ class Interruptions(ReadingTest):
         self.ring = self.enterContext(Ring(BINARIES, 3, settings=settings))
         self.ring.wait_healthy()
         self.backup = os.path.join(self.ring.folder, "backup")
+        self.daily = os.path.join(self.ring.folder, "daily")
         self.numbers = itertools.count(1000)
 
     def new_secret(self):
@@ -29,7 +31,7 @@ class Interruptions(ReadingTest):
         return ["erase", self.ring.data, "--grep", secret, "--reason", "test", "--yes", *options]
 
     def assert_gone(self, secret):
-        self.assertEqual(files_with(secret.encode(), self.ring.data, self.backup), [])
+        self.assertEqual(files_with(secret.encode(), self.ring.data, self.backup, self.daily), [])
         self.run_ok("verify", self.ring.data)
 
     def test_a_second_run_finishes_one_that_was_killed_at_any_step(self):
@@ -37,13 +39,16 @@ class Interruptions(ReadingTest):
             for step in itertools.count(1):
                 secret = self.new_secret()
                 self.run_ok("backup", "--update", self.ring.data, self.backup)
-                erase = self.erasing(secret, "--also", self.backup)
+                shutil.rmtree(self.daily, ignore_errors=True)
+                self.run_ok("backup", self.ring.data, self.daily)
+                erase = self.erasing(secret)
                 first = subprocess.run(["strace", "-qo", os.devnull, "-e", f"trace={calls}", "-e",
                                         f"inject={calls}:signal=KILL:when={step}",
                                         ANEL, *erase], capture_output=True, check=False)
                 with self.subTest(calls=calls, step=step):
                     self.run_ok(*erase)
                     self.assert_gone(secret)
+                    self.run_ok("verify", self.daily)
                 # Each turn adds a file, and each file adds steps, so without this the loop would never reach the last one.
                 for folder in self.ring.data, self.backup:
                     run("prune", folder, "--retention-bytes", "64KiB")  # may leave a file that awaits compression

@@ -27,7 +27,7 @@ class WayOut(ReadingTest):
                 self.run_ok(*command.replace("COPY", os.path.join(single.folder, "copy")).replace("SINGLE", single.data).split())
             single.start()
             single.wait_healthy()
-            self.run_ok("erase", single.data, *erase)
+            self.run_ok("erase", single.data, *erase, "--also", os.path.join(single.folder, "copy"))
             single.stop()
             folders = [ring.data_of(node.id) for node in ring.nodes]
             for folder in folders:

@@ -58,7 +58,9 @@ class Counting(ReadingTest):
     def test_erased_messages_also_in_a_backup_that_still_has_them(self):
         backup = pathlib.Path(self.ring.folder, "backup")
         self.run_ok("backup", "--update", self.ring.data, backup)
+        away = backup.rename(backup.with_name("away"))
         self.assertEqual(run("erase", self.ring.data, "--sequence", "5..8", "--reason", "test", "--yes")[0], 1)
+        away.rename(backup)
         self.run_ok("backup", "--update", self.ring.data, backup)
         self.check(*self.ring.sources(), backup)
 

@@ -22,7 +22,8 @@ from tests.support.zmtp import speaks_curve
 DAMAGED = """output.txt output.*.txt output.*.txt.zst .anel/ledger .anel/settings .anel/journal/* .anel/spare/*
     .anel/checkpoint/* .anel/index/* .anel/words2/* .anel/manifest.* .anel/readers/* .anel/lock .anel/nodes/*
     .anel/server.key_secret .anel/server.key .anel/status.key .anel/page.token .anel/clients/* .anel/backup
-    .anel/search.token .anel/last-backup .anel/verified .anel/tail/* .anel/removed/* .anel.discarded/*""".split()
+    .anel/search.token .anel/last-backup .anel/verified .anel/tail/* .anel/removed/* .anel.discarded/* .anel/copies
+    .anel/source""".split()
 # So must every file in the reference, unless it is listed here.
 NOT_DAMAGED = {
     "exists only while a command runs, or after one was interrupted":
@@ -30,7 +31,8 @@ NOT_DAMAGED = {
         ".anel.new .unfinished .anel-rotate.<key>",
     "is never read, or only by a reader that checks it": ".keep .anel.old-1 .anel-mirror .anel-export",
     "is written only by the off-site script, and holds no messages": ".anel/last-upload .anel/offsite-damaged .offsite",
-    "exists only after an erasure, and store.erase.erase damages it": ".anel/erased .anel/erasing",
+    "only makes an erasure fail, and holds no messages": ".anel/offsite-erased",
+    "exists only after an erasure, and the tests in store/erase damage it": ".anel/erased .anel/erasing .anel/erasure-records",
     "is only shown as a warning": ".anel/backup-failures/<name>",
     "can only let retention delete a file that is due": ".anel/may-remove",
     "belongs to a ring on several machines": ".anel/replica .anel/new-rotation .anel/founder .anel/newcomer .anel/moved "

@@ -1,0 +1,49 @@
+// `.anel/copies` lists the backups and mirrors of a data folder, so that an erasure finds them. In a backup,
+// `.anel/source` names the data folder.
+//
+// The list only points to copies, and authorizes nothing: whoever can write to the data folder can add any path.
+//
+// All functions can fail with `io_failed`. Those that write can also fail with `disk_full` or `sync_failed`.
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "anel/ids.hpp"
+#include "ring/ledger/data_folder.hpp"
+
+namespace anel {
+
+inline constexpr const char* copy_list_name = "copies";
+
+enum class CopyKind : std::uint8_t { backup, mirror };
+
+struct ListedCopy {
+    CopyKind kind = CopyKind::backup;
+    std::string place;
+
+    /// For example, "the backup in /mnt/b".
+    [[nodiscard]] std::string text() const;
+    friend bool operator==(const ListedCopy&, const ListedCopy&) = default;
+};
+
+/// Returns the same absolute path for every way to name a folder, which need not exist.
+[[nodiscard]] std::string place_of_folder(const std::filesystem::path& folder);
+
+/// Skips damaged lines. Also fails with `unsupported`.
+Result<std::vector<ListedCopy>> read_copies(const Folders& folders);
+/// Does nothing in a folder that cannot erase.
+Result<void> list_copy(const DataFolder& folders, const ListedCopy& copy);
+Result<void> unlist_copies(const Folders& folders, const std::vector<ListedCopy>& copies);
+
+/// Adds the backup to the list of a folder that was restored from it. If that folder replaces the backup's source, this
+/// also adds the later copies that it can find: beside the two folders, and in the lists of other copies.
+Result<void> list_copies_after_restore(const DataFolder& folders, LedgerId ledger, const Folders& backup);
+
+Result<void> write_source(const Folders& backup, const std::filesystem::path& source);
+/// Returns the place of the backup's data folder, or an empty string if it names none.
+[[nodiscard]] std::string read_source(const Folders& backup);
+
+}  // namespace anel
