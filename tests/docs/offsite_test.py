@@ -238,6 +238,23 @@ class Debian12(Machine):
         self.assertIn("forgot older snapshots of this history: 2", self.timer())
         wait_until(lambda: "has failed its check" not in self.shell("anel status || true"), "the warning has ended")
 
+    def test_an_erasure_fails_until_the_operator_has_dropped_the_older_snapshots(self):
+        self.ring.stop()
+        self.shell("anel reset $ANEL_DATA --yes")
+        self.ring.nodes[0].environment["ANEL_FORMAT"] = "jsonl"
+        self.ring.start()
+        self.shell("anel send kept hunter2")
+        self.timer()
+        erase = "anel erase $ANEL_DATA --grep hunter2 --reason why --yes"
+        drop = re.search("and run: (.*)", self.shell(erase, code=1))[1]
+        self.shell(UPLOAD)
+        self.assertEqual(self.ends(), [[3, 2]])
+        self.shell(erase, code=1)
+        self.assertIn("dropped snapshots from before the erasure: 1", self.shell(drop))
+        self.shell(erase)
+        stored = self.shell("restic list blobs --quiet | while read -r kind id; do restic cat blob --quiet $id | tr -cd '[:print:]'; done")
+        self.assertEqual(("kept" in stored, "hunter2" in stored), (True, False))
+
     def test_signed_heads_can_be_restored(self):
         self.send(1)
         self.shell("anel backup --update $ANEL_DATA $BACKUP_TARGET; anel sign --new-key example.com/a --signing-key key")
