@@ -15,12 +15,13 @@ from tests.support.process import BINARIES, SEED, Ring, main
 from tests.support.ring import request_text
 from tests.chaos.campaign import Campaign, freeze, output_of, settings_for
 from tests.chaos.history import Outcome, Seen, WentBack, rows_of
+from tests.chaos.leaks import judge_erasures
 from tests.chaos.snapshot import Snapshot
 
 
 class OneFolder(Campaign):
     KINDS = ("crash", "take_snapshot", "put_back", "put_back_under_sleeper", "backup", "restore", "start_backup",
-             "start_old_folder", "foreign_ring", "restore_damaged", "salvage", "erase")
+             "start_old_folder", "foreign_ring", "restore_damaged", "salvage", "erase", "leak")
 
     def __init__(self, ring, seed):
         super().__init__(ring, seed)
@@ -97,12 +98,18 @@ class OneFolder(Campaign):
             self.run_ok("restore", self.backups[-1], other.data)
             other.start()
             other.wait_healthy()
-            self.run_ok("erase", other.data, "--sequence", str(before[victim]), "--reason", "chaos", "--yes")
+            # The backups name another source, so they are only named.
+            erased = other.anel("erase", other.data, "--sequence", str(before[victim]), "--reason", "chaos", "--yes")
+            assert erased.returncode == 1 and "erased 1 message here;" in erased.stdout, erased
             other.stop()
             self.run_ok("repair", "--adopt", other.data, "--from", self.backups[-1])
             other.start()
             assert self.retry_keyed(other) == before, "an erasure has changed the idempotency keys"
             assert not files_with(f'"{victim}"'.encode(), other.data), f"{victim!r} has come back"
+
+    def leak(self):
+        """In a ring of its own, because the judge knows no erasures."""
+        judge_erasures(self.chance.getrandbits(32), rounds=2)
 
     def went_back(self, is_adopted=False):
         self.events.append(WentBack(output_of(self.data), is_adopted))
@@ -165,7 +172,8 @@ def run(seed, turns, mode="strict"):
     print(f"the operator on one folder: seed {seed}", flush=True)
     with Ring(BINARIES, nodes=3, settings=settings_for(seed) | {"ANEL_MODE": mode}, feeds=True) as ring:
         campaign = OneFolder(ring, seed)
-        campaign.run(campaign.deal(turns) if turns else ["put_back", "restore", "start_backup", "restore_damaged", "salvage", "erase", "put_back"])
+        campaign.run(campaign.deal(turns) if turns else ["put_back", "restore", "start_backup", "restore_damaged", "salvage", "erase", "leak",
+                                                           "put_back"])
 
 
 class Operator(unittest.TestCase):

@@ -7,3 +7,4 @@ anel_test(erased_audit TIER full SANITIZED PACKAGES python3-cryptography python3
 anel_test(backups)
 anel_test(leftovers)
 anel_test(space TIER full)
+anel_test(leaks TIER full)
