@@ -12,9 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
-#include "common/base/random_number.hpp"
 #include "common/text/escape.hpp"
 #include "common/text/lines.hpp"
 
@@ -56,19 +54,6 @@ struct Piece {
     auto bytes = bytes_max;
     while (bytes < text.size() && bytes + 3 > bytes_max && continues_character(text[bytes])) --bytes;
     return text.substr(0, bytes);
-}
-
-/// Returns the marked pieces of `text`, which has to be nonempty. Their links are random.
-[[nodiscard]] inline std::vector<std::string> pieces_of(std::string_view text, std::size_t message_bytes) {
-    std::vector<std::string> pieces;
-    for (PieceLink before; !text.empty();) {
-        const auto piece = next_piece(text, message_bytes - piece_mark_bytes_max);
-        text.remove_prefix(piece.size());
-        const auto after = text.empty() ? PieceLink{} : random_number();
-        pieces.push_back(piece_mark(before, after).append(piece));
-        before = after;
-    }
-    return pieces;
 }
 
 }  // namespace anel

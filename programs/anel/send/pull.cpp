@@ -24,6 +24,7 @@
 #include "client/src/checks.hpp"
 #include "common/base/descriptor.hpp"
 #include "common/base/log_limit.hpp"
+#include "common/base/random_number.hpp"
 #include "common/base/thread_name.hpp"
 #include "common/base/try.hpp"
 #include "common/os/acceptor.hpp"
@@ -43,6 +44,19 @@
 
 namespace anel::command {
 namespace {
+
+/// Returns the marked pieces of `text`, which has to be nonempty. Their links are random.
+std::vector<std::string> pieces_of(std::string_view text, std::size_t message_bytes) {
+    std::vector<std::string> pieces;
+    for (PieceLink before; !text.empty();) {
+        const auto piece = next_piece(text, message_bytes - piece_mark_bytes_max);
+        text.remove_prefix(piece.size());
+        const auto after = text.empty() ? PieceLink{} : random_number();
+        pieces.push_back(piece_mark(before, after).append(piece));
+        before = after;
+    }
+    return pieces;
+}
 
 // Watches the connections of a PULL socket, because a PUSH socket cannot be told what went wrong.
 
