@@ -4,16 +4,13 @@
 #include <cerrno>
 #include <format>
 
-#include "common/files/data_folder/errors.hpp"
 #include "common/files/io/env.hpp"
 #include "common/files/users/privilege.hpp"
-#include "common/hash/crc32c.hpp"
 #include "common/text/escape.hpp"
 #include "store/backup/backup.hpp"
 #include "store/erase/rewrite.hpp"
 #include "store/read/erased_text.hpp"
 #include "store/repair/backup_commit.hpp"
-#include "store/repair/new_ledger.hpp"
 #include "store/retention/backup_failures.hpp"
 #include "store/verify/backup_contents.hpp"
 
@@ -53,59 +50,6 @@ ReadResult<Sequence> last_shared(FolderReader& one, FolderReader& other) {
         else first = middle.next();
     }
     return Sequence{last.value - 1};
-}
-
-/// Indexes all rounds of a backup, begins an empty segment, and returns the checkpoint that makes the others obsolete.
-/// That has no hash of the end of output.txt, so the file can be rewritten afterwards.
-Result<Checkpoint> checkpoint_all_rounds(const DataFolder& backup) {
-    auto ledger = ANEL_TRY(open_ledger(backup));
-    const auto snapshot = ANEL_TRY(LedgerSnapshot::take(std::move(ledger)));
-    const auto& output = snapshot.output();
-    const auto& old = snapshot.mark();
-    if (snapshot.has_checkpoint() && ANEL_TRY(snapshot.checkpoint()).value_or(Checkpoint{}).mark.round != old.round)
-        return checkpoint_is_damaged(backup);
-    ReadAhead ahead;
-    const auto crc_at = [&](const ByteRange& bytes) { return crc_of_text(ahead, output.text(), bytes); };
-    // The journal is about to go, so it must not be the only intact copy.
-    const auto check = [&](std::string_view text, std::uint64_t offset, const OutputFile& file) -> Result<void> {
-        if (ANEL_TRY(output.is_removed(file)) ||
-            ANEL_TRY(crc_at({offset, offset + text.size()})) == crc32c(as_bytes(text)))
-            return {};
-        return modified_externally(output.name_of(file) + " is damaged", "repair it as anel verify says");
-    };
-    auto end = ANEL_TRY(read_ledger_end(snapshot, check));
-    const auto add_gap = [&](const ByteRange& bytes) -> Result<void> {
-        if (bytes.begin < bytes.end) end.gaps.push_back({bytes, ANEL_TRY(crc_at(bytes)).value_or(0)});
-        return {};
-    };
-    if (!snapshot.has_checkpoint()) ANEL_TRY(add_gap({0, snapshot.view().file.identity().adopted_bytes}));
-    SegmentHeader header;
-    ANEL_TRY(snapshot.walk_journal({.segment = [&](const Segment& segment, std::uint64_t slots) {
-        const auto& own = segment.header();
-        header.boot = own.boot;
-        header.output = own.output;
-        header.previous_slots = slots;
-        return segment.number() > old.segment ? add_gap({own.gap_begin, own.base_offset}) : Result<void>{};
-    }}));
-    header.ledger = snapshot.view().id().value;
-    header.gap_begin = header.base_offset = end.at.output_end;
-    if (end.at.round == old.round) end.entry.rising_from = old.rising_from;
-    ANEL_TRY(end.index.write(backup));
-    const auto mark = ANEL_TRY(begin_segment(backup, header, end));
-    return Checkpoint{{mark, std::move(end.gaps)}, std::move(end.sessions)};
-}
-
-/// Unlike trim_below(), this keeps no spares.
-Result<void> remove_before_checkpoint(const Folders& backup, LedgerId ledger) {
-    const auto mark = ANEL_TRY(newest_mark(backup, ledger)).value_or(CheckpointMark{});
-    for (const auto& [folder, kept] :
-         {std::pair{backup.checkpoint, mark.round.value}, {backup.journal, mark.segment.value}}) {
-        for (const auto number : ANEL_TRY(folder.numbers())) {
-            if (number < kept) ANEL_TRY(folder.remove(std::to_string(number)));
-        }
-        ANEL_TRY(folder.sync());
-    }
-    return {};
 }
 
 /// The sizes of archives have changed. A list that no longer fits the keys must go on saying so.
@@ -276,10 +220,7 @@ ReadResult<void> erase_in_backup(const FolderReader& folder, const SearchedBacku
     ANEL_TRY(write_erasure(folders, erasing_name, {found}));
     ANEL_TRY(add_to_erased(folders, found));
     ANEL_TRY(take_records(folders, ledger, records));
-    if (!ANEL_TRY(listed_at_end(path, found)).empty()) {
-        const auto checkpoint = ANEL_TRY(checkpoint_all_rounds(folders));
-        ANEL_TRY(write_checkpoint(folders, ledger, checkpoint, true));
-    }
+    if (!ANEL_TRY(listed_at_end(path, found)).empty()) ANEL_TRY(checkpoint_backup(folders, ledger));
     ANEL_TRY(remove_before_checkpoint(folders, ledger));
     const auto erased = erase_in_files(path, found, options.progress);
     ANEL_TRY(renew_contents(folders));

@@ -9,6 +9,7 @@
 #include "common/files/io/retry.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
 #include "ring/ledger/snapshot.hpp"
+#include "store/repair/backup_commit.hpp"
 #include "store/retention/removed_files.hpp"
 
 namespace anel {
@@ -66,12 +67,10 @@ Result<bool> JournalHold::release_if_blank() {
     bool is_blank = ANEL_TRY(snapshot.end()).output_end == snapshot.journal_begin().output_end &&
                     snapshot.output().size() == snapshot.output().newest().base;
     std::vector<std::uint64_t> inodes;
-    const auto look_at = [&](const Segment& segment, std::uint64_t) -> Result<void> {
-        is_blank = is_blank && segment.header().life == 0;
-        inodes.push_back(ANEL_TRY(segment.handle().status()).inode);
-        return {};
-    };
-    ANEL_TRY(snapshot.walk_journal({.segment = look_at}));
+    for (const auto& segment : ANEL_TRY(journal_files(snapshot))) {
+        is_blank = is_blank && !segment.is_reused;
+        inodes.push_back(ANEL_TRY(segment.file.status()).inode);
+    }
     // An obsolete segment stays until a node trims it.
     if (!is_blank || ANEL_TRY(held_in(folders_.journal)).size() > inodes.size()) return false;
     for (const auto inode : inodes) held_.erase(inode);

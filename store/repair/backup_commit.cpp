@@ -3,9 +3,12 @@
 #include <cstring>
 #include <format>
 
+#include "common/files/data_folder/errors.hpp"
 #include "common/files/data_folder/remove_tree.hpp"
 #include "common/files/io/durable_file.hpp"
+#include "common/hash/crc32c.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
+#include "store/repair/new_ledger.hpp"
 #include "store/verify/ledger_files.hpp"
 
 namespace anel {
@@ -181,6 +184,47 @@ Result<void> settle(const std::filesystem::path& backup, CutText text) {
     return remove_ledger(folders, replaced_ledger);
 }
 
+// --- before an erasure ---------------------------------------------------------------------------
+
+/// Indexes all rounds of a backup, begins an empty segment, and returns the checkpoint that makes the others obsolete.
+Result<Checkpoint> checkpoint_all_rounds(const DataFolder& backup) {
+    auto ledger = ANEL_TRY(open_ledger(backup));
+    const auto snapshot = ANEL_TRY(LedgerSnapshot::take(std::move(ledger)));
+    const auto& output = snapshot.output();
+    const auto& old = snapshot.mark();
+    if (snapshot.has_checkpoint() && ANEL_TRY(snapshot.checkpoint()).value_or(Checkpoint{}).mark.round != old.round)
+        return checkpoint_is_damaged(backup);
+    ReadAhead ahead;
+    const auto crc_at = [&](const ByteRange& bytes) { return crc_of_text(ahead, output.text(), bytes); };
+    // The journal is about to go, so it must not be the only intact copy.
+    const auto check = [&](std::string_view text, std::uint64_t offset, const OutputFile& file) -> Result<void> {
+        if (ANEL_TRY(output.is_removed(file)) ||
+            ANEL_TRY(crc_at({offset, offset + text.size()})) == crc32c(as_bytes(text)))
+            return {};
+        return modified_externally(output.name_of(file) + " is damaged", "repair it as anel verify says");
+    };
+    auto end = ANEL_TRY(read_ledger_end(snapshot, check));
+    const auto add_gap = [&](const ByteRange& bytes) -> Result<void> {
+        if (bytes.begin < bytes.end) end.gaps.push_back({bytes, ANEL_TRY(crc_at(bytes)).value_or(0)});
+        return {};
+    };
+    if (!snapshot.has_checkpoint()) ANEL_TRY(add_gap({0, snapshot.view().file.identity().adopted_bytes}));
+    SegmentHeader header;
+    ANEL_TRY(snapshot.walk_journal({.segment = [&](const Segment& segment, std::uint64_t slots) {
+        const auto& own = segment.header();
+        header.boot = own.boot;
+        header.output = own.output;
+        header.previous_slots = slots;
+        return segment.number() > old.segment ? add_gap({own.gap_begin, own.base_offset}) : Result<void>{};
+    }}));
+    header.ledger = snapshot.view().id().value;
+    header.gap_begin = header.base_offset = end.at.output_end;
+    if (end.at.round == old.round) end.entry.rising_from = old.rising_from;
+    ANEL_TRY(end.index.write(backup));
+    const auto mark = ANEL_TRY(begin_segment(backup, header, end));
+    return Checkpoint{{mark, std::move(end.gaps)}, std::move(end.sessions)};
+}
+
 }  // namespace
 
 Bytes counter_page(std::initializer_list<std::pair<std::size_t, std::uint64_t>> counters) {
@@ -200,7 +244,8 @@ Result<std::vector<JournalFile>> journal_files(const LedgerSnapshot& snapshot) {
                          segment.final_slots()
                              ? counter_page({{0, slots | Segment::sealed_bit}, {1, slots}})
                              : counter_page({{0, slots}, {1, slots}, {Segment::partial_copy_counter, 1}}),
-                         {header.begin(), header.end()}});
+                         {header.begin(), header.end()},
+                         segment.header().life != 0});
         return {};
     };
     ANEL_TRY(snapshot.walk_journal({.segment = add_file}));
@@ -240,6 +285,23 @@ Result<void> settle_restored_backup(const std::filesystem::path& backup) {
     ANEL_TRY(check_folder_version(folders));
     ANEL_TRY(take_exclusive_folder_lock(folders.data, folders));
     return settle_locked_backup(folders);
+}
+
+Result<void> checkpoint_backup(const DataFolder& backup, LedgerId ledger) {
+    const auto checkpoint = ANEL_TRY(checkpoint_all_rounds(backup));
+    return write_checkpoint(backup, ledger, checkpoint, true);
+}
+
+Result<void> remove_before_checkpoint(const Folders& backup, LedgerId ledger) {
+    const auto mark = ANEL_TRY(newest_mark(backup, ledger)).value_or(CheckpointMark{});
+    for (const auto& [folder, kept] :
+         {std::pair{backup.checkpoint, mark.round.value}, {backup.journal, mark.segment.value}}) {
+        for (const auto number : ANEL_TRY(folder.numbers())) {
+            if (number < kept) ANEL_TRY(folder.remove(std::to_string(number)));
+        }
+        ANEL_TRY(folder.sync());
+    }
+    return {};
 }
 
 }  // namespace anel

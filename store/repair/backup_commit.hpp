@@ -25,6 +25,7 @@ struct JournalFile {
     std::uint64_t bytes = 0;  ///< the end of the snapshot's last record in it
     Bytes counters;           ///< the first page
     Bytes header;             ///< never changes, so two files with the same header begin with the same records
+    bool is_reused = false;   ///< the original may have older text after its records
 };
 
 /// Fails like LedgerSnapshot::walk_journal().
@@ -54,5 +55,11 @@ Result<void> settle_locked_backup(DataFolder folders);
 /// Locks the folder and calls settle_locked_backup(), if that is needed.
 /// Fails like settle_update(), or with `folder_unusable` if the backup is in use.
 Result<void> settle_restored_backup(const std::filesystem::path& backup);
+
+/// Makes the whole journal of a locked backup obsolete, so that its output.txt can be rewritten. Safe to interrupt.
+/// Fails like settle_update(), or with `modified_externally` if the journal has the only intact copy of some text.
+Result<void> checkpoint_backup(const DataFolder& backup, LedgerId ledger);
+/// Durably deletes a backup's obsolete segments and checkpoints, and keeps no spares. Fails with `io_failed` or `sync_failed`.
+Result<void> remove_before_checkpoint(const Folders& backup, LedgerId ledger);
 
 }  // namespace anel
