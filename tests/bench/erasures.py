@@ -28,7 +28,7 @@ class Log:
 
     def cost_of(self, *words):
         before = measure.children_cpu_seconds()
-        measure.output_of([self.anel, *words], reading.TIMEOUT)
+        measure.run([self.anel, *words], reading.TIMEOUT)
         return measure.children_cpu_seconds() - before
 
     def cost_of_counts(self):
