@@ -14,7 +14,10 @@ ORDER = ("systemd", "client-keys", "retention", "backup", "audit", "monitoring",
 # This would make the later guides run on an adopted ledger, so guides_test.py follows it separately.
 MOVE = "Move the data to another disk"
 # These give up soon, or show something a moment after its cause. It does no harm to run them again: that send is refused.
-REPEATABLE = ("anel status", "anel doctor", "anel reader list", "anel send --timeout", "anel read 127", "anel sign 127", "ls ")
+REPEATABLE = ("anel status", "anel doctor", "anel reader list", "anel send --timeout", "anel read 127", "anel verify", "ls ")
+# In place, because an editor would replace the file.
+EDIT = ("printf 'TO BE EDITED' | dd of=/var/lib/anel/output.txt conv=notrunc status=none oflag=seek_bytes "
+        "seek=$(grep -ob 'to be edited' /var/lib/anel/output.txt | cut -d: -f1)")
 
 
 def page(name):
@@ -102,10 +105,26 @@ class Player:
                 self.play("$ anel send 'sent after the backup'\n", text)
             elif (name, heading) == ("backup", "Repair"):
                 stop, repair = text.split("\n", 1)
-                self.play(f"$ anel send 'to be cut'\n{stop}\n$ truncate -s -20 /var/lib/anel/output.txt\n", repair,
-                          "$ anel read --raw\nhello, ring\nto be cut\n")
+                self.play(f"$ anel send 'to be edited'\n{stop}\n$ {EDIT}\n", repair, "$ anel read --raw\nhello, ring\nto be edited\n")
             elif language == "console":
                 self.play(text)
             else:
                 self.apply(language, text)
         self.play("$ anel status\nring: healthy\n")
+
+    def follow_production(self):
+        """Follows that guide on a new installation. Its restore loses a signed message, and the signer and the backup go on."""
+        setup, demo, status, audit, restore = sessions("production")
+        keys = "cat shop.key_secret /etc/anel-signer/signing.key"
+        self.play(setup, demo, f"$ {keys} > keys\n", re.search(r"(?m)^\$ anel setup .*\n", setup)[0],
+                  f"shop already has a key, which stays\n$ {keys} | cmp - keys\n")
+        # The timer must not back up the message that is to be lost.
+        self.play("$ systemctl stop anel-backup.timer\n$ anel prove 2 --timeout 30\n$ systemctl start anel-backup\n", status, audit,
+                  "$ anel send --key shop.key_secret lost\n$ anel prove 3 --timeout 30\n$ cp /var/lib/anel-signer/heads/checkpoint held\n",
+                  restore, "$ anel send --key shop.key_secret later\n$ anel prove 3 --timeout 30\n")
+        withdrawn = "withdrawn: sequence 3, restored on ...\nclean: output and ledger agree\n"
+        self.play(f"$ anel verify\n{withdrawn}$ systemctl start anel-backup\n$ anel verify /var/backups/anel\n{withdrawn}",
+                  "$ anel read /var/backups/anel --raw\nthe first message\nfrom the demo\nlater\n",
+                  "$ anel read /var/lib/anel/earlier.1 --raw\nlost\n", status,
+                  "$ cp -rL /var/lib/anel-signer/heads audited && cp held audited\n",
+                  "$ anel verify --heads audited    # exit code 1\nWITHDRAWN: ...\n")

@@ -8,6 +8,7 @@ import os
 import pathlib
 import re
 import socket
+import subprocess
 import sys
 import unittest
 
@@ -29,16 +30,28 @@ class RingPlayer(Player):
     def __init__(self, ring, places):
         super().__init__(cwd=ring.folder, env={"PATH": f"{BINARIES}:{os.environ['PATH']}", "ANEL_DATA": ring.data,
                                                "HOME": ring.folder})
-        self.ring, self.places = ring, places
+        self.ring, self.places, self.signer = ring, places, None
+
+    def __exit__(self, *error):
+        if self.signer:
+            self.signer.terminate()
+            self.signer.wait()
+        super().__exit__(*error)
 
     def here(self, text):
         return re.sub("|".join(map(re.escape, self.places)), lambda found: self.places[found[0]], text)
 
     def check(self, command, shown=()):
-        if command.startswith("systemctl"):
+        if command == "systemctl start anel-backup":
+            self.check("anel backup --update /var/lib/anel /var/backups/anel")
+        elif command.startswith("systemctl"):
             self.systemctl(command)
         else:
             super().check(self.here(command), [self.here(line) for line in shown])
+        if command.startswith("anel setup"):  # with the package, it enables the units
+            self.systemctl("systemctl start aneld@0 aneld@1 aneld@2")
+            if "--sign" in command and not self.signer:
+                self.signer = subprocess.Popen([BINARIES / "anel", "sign", self.ring.data])
 
     def systemctl(self, command):
         verb = command.split()[1]
@@ -62,7 +75,7 @@ class Guides(unittest.TestCase):
         self.enterContext(self.ring)
         self.ring.wait_healthy()
         self.places = {"/var/lib/anel": self.ring.data, "/var/backups": self.ring.folder, "/mnt/other": self.ring.folder,
-                       "127.0.0.1:7001..7003": f"127.0.0.1:{feeds[0]}..{feeds[2]}"}
+                       "/etc/anel-signer": f"{self.ring.data}-signer", "127.0.0.1:7001..7003": f"127.0.0.1:{feeds[0]}..{feeds[2]}"}
         self.player = self.enterContext(RingPlayer(self.ring, self.places))
         self.play = self.player.play
 
@@ -73,18 +86,17 @@ class Guides(unittest.TestCase):
         for name in ORDER:
             self.player.follow(name)
             if name == "backup":
-                self.play("$ anel backup --update /var/lib/anel /var/backups/anel\n$ anel status\nlast backup: 1 s ago\n")
+                self.play("$ anel status\nlast backup: 1 s ago\n")
         # A reader that is left behind would degrade the ring later, and hold back retention.
-        self.assertNotRegex(self.player.run("anel reader list")[0], "billing|signer")
+        self.assertNotIn("billing", self.player.run("anel reader list")[0])
 
-    def test_the_production_guide_carries_over_the_messages_of_a_demo(self):
+    def test_the_production_guide_protects_and_restores_a_log(self):
         with Ring(BINARIES, nodes=1, settings={"ANEL_FORMAT": "classic"}) as demo:
             demo.wait_healthy()
             demo.anel("send", "from the demo").check_returncode()
             self.places["shared_data -z"] = f"{demo.data} -z"
-            self.play(*sessions("production"), "$ anel send --key shop.key_secret live\n$ anel read --raw\nfrom the demo\nlive\n")
-        timer, = (text for _, language, text in blocks("production") if language == "sh")
-        self.assertIn(timer, page("backup"), "programs.package.systemd runs these commands from there")
+            self.play("$ systemctl stop aneld@0 aneld@1 aneld@2\n")
+            self.player.follow_production()
 
     def test_freeing_disk_space_keeps_a_copy_of_each_deleted_message(self):
         copy, *rest = (text.replace("-bytes 1G", "-bytes 64K") for text in sessions("disk-space"))
@@ -98,9 +110,10 @@ class Guides(unittest.TestCase):
 
     def test_a_moved_folder_keeps_its_messages_keys_and_readers(self):
         self.send()
-        self.play("$ anel key new shop\n$ anel read --reader billing --exec cat\n",
+        self.play("$ anel key new shop\n$ anel read --reader billing --exec cat\n$ systemctl start anel-backup\n",
                   *(text for heading, language, text in blocks("systemd") if (heading, language) == (MOVE, "console")),
-                  "$ anel send --key shop.key_secret moved\n$ anel read --raw\nhello, ring\nmoved\n")
+                  "$ anel send --key shop.key_secret moved\n$ anel read --raw\nhello, ring\nmoved\n",
+                  "$ systemctl start anel-backup\n$ anel read /var/backups/anel --raw\nhello, ring\nmoved\n")
         self.assertEqual(self.player.run("anel read --reader billing --raw --exec cat"), ("moved\n", 0))
 
     def test_a_daily_copy_restores_the_state_of_its_day(self):
@@ -110,6 +123,7 @@ class Guides(unittest.TestCase):
         self.play(f"$ {copy}\n$ anel send today\n$ anel backup --update /var/lib/anel /var/backups/anel\n",
                   restore.replace("restore /var/backups/anel", "restore /var/backups/anel-2*"))
         self.assertEqual(self.player.run("anel read --raw"), ("yesterday\n", 0))
+        self.play("$ anel read /var/backups/anel/earlier.1 --raw\nyesterday\ntoday\n$ systemctl start anel-backup\n")
 
     def test_the_upgrade_loop_restarts_each_node_but_stops_at_one_that_does_not_rejoin(self):
         loop, = (text for _, language, text in blocks("upgrade") if language == "sh")

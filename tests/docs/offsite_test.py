@@ -7,7 +7,6 @@ import contextlib
 import json
 import os
 import pathlib
-import platform
 import re
 import shlex
 import shutil
@@ -21,7 +20,6 @@ from tests.support.process import BINARIES, REPOSITORY, TIMEOUT, Ring, enter_nam
 TOOLS = pathlib.Path(REPOSITORY, "build/tools")
 PACKAGE = pathlib.Path(REPOSITORY, "programs/package/debian")
 GUIDE = pathlib.Path(REPOSITORY, "docs/guides/off-site-backup.md").read_text(encoding="utf-8")
-SIGNER = pathlib.Path(REPOSITORY, "docs/reference/audit.md").read_text(encoding="utf-8")
 SETTINGS, PREPARE, _, LIST, RESTORE = re.findall(r"(?ms)^```\w*\n(.*?)^```", GUIDE)
 UPLOAD = re.search(r"(?m)^ExecStart=(.*)", (PACKAGE / "anel-offsite.service").read_text(encoding="utf-8"))[1]
 THIN = "--keep-last 1 --keep-daily 0 --keep-monthly 0"
@@ -45,10 +43,10 @@ class Machine(unittest.TestCase):
         self.folder, self.sent = pathlib.Path(self.ring.folder), []
         self.data, self.backup = pathlib.Path(self.ring.data), self.folder / "anel"
         self.restic = TOOLS / f"restic-{self.RELEASE}/usr/bin/restic"
-        self.environment = {"PATH": f"{self.folder}/bin:{self.restic.parent}:{BINARIES}:{TOOLS}/rsync/usr/bin:{os.environ['PATH']}",
+        self.environment = {"PATH": f"{self.folder}/bin:{self.restic.parent}:{BINARIES}:{os.environ['PATH']}",
                             "ANEL_NODES": self.ring.addresses(), "ANEL_DATA": self.ring.data, "BACKUP_TARGET": str(self.backup),
-                            "HOME": self.ring.folder, "LD_LIBRARY_PATH": ":".join(map(str, TOOLS.glob("rsync/usr/lib/*-linux-*")))}
-        self.places = {"/var/lib/anel-signer": self.ring.folder, "/var/lib/anel": self.ring.data, "/var/backups": self.ring.folder,
+                            "HOME": self.ring.folder}
+        self.places = {"/var/lib/anel": self.ring.data, "/var/backups": self.ring.folder,
                        "/etc/anel": self.ring.folder, "/usr/libexec/anel": str(PACKAGE), "s3:https://s3.example.org": self.store()}
         self.environment |= dict(line.split("=") for line in self.localized(SETTINGS).splitlines())
         (self.folder / "offsite.env").write_text(self.localized(SETTINGS))
@@ -257,14 +255,13 @@ class Debian12(Machine):
 
     def test_signed_heads_can_be_restored(self):
         self.send(1)
-        self.shell("anel backup --update $ANEL_DATA $BACKUP_TARGET; anel sign --new-key example.com/a --signing-key key")
-        sign = "anel sign $ANEL_DATA --signing-key key --heads heads --until-end --unnamed"
-        self.shell(f"{sign}; {re.search(r'(?m)^ExecStartPre=-(.*)', SIGNER)[1]}; anel backup --update $ANEL_DATA $BACKUP_TARGET")
+        sign = "anel sign $ANEL_DATA --until-end --unnamed"
+        self.shell(f"anel sign $ANEL_DATA --new-key example.com/a; {sign}")
         self.timer()
         self.send(1)
-        self.shell(sign)
+        self.shell(f"{sign}; rm -r /var/lib/anel-signer/heads")
         self.check_restore(self.sent[:1])
-        self.assertIn("as signed: sequence 1", self.shell("anel verify $ANEL_DATA --heads download/heads --public-key key.pub"))
+        self.assertRegex(self.shell(f"{sign}; anel verify $ANEL_DATA"), "as signed: sequence 1\nwithdrawn: any messages")
 
 
 class Debian13(Debian12):
@@ -317,11 +314,9 @@ class S3OfDebian13(S3):
 
 def fetch_tools():
     unpack = pathlib.Path(REPOSITORY, "tests/programs/package/systems/unpack.sh")
-    here = platform.freedesktop_os_release().get("VERSION_CODENAME", "sid")
-    for folder, release, *packages in (("restic-bookworm", "bookworm", "restic"), ("restic-trixie", "trixie", "restic"),
-                                       ("rsync", here, "rsync", "libpopt0")):
-        if subprocess.run([unpack, TOOLS / folder, release, *packages], check=False).returncode != 0:
-            skip_file(f"the {packages[0]} of Debian {release} cannot be had")
+    for release in "bookworm", "trixie":
+        if subprocess.run([unpack, TOOLS / f"restic-{release}", release, "restic"], check=False).returncode != 0:
+            skip_file(f"the restic of Debian {release} cannot be had")
     create = ["micromamba", "create", "-qy", "-p", TOOLS / "offsite", "-c", "conda-forge", "seaweedfs=4.18"]
     if "S3" in sys.argv and not (TOOLS / "offsite/bin/weed").exists() and (
             not shutil.which("micromamba") or subprocess.run(create, check=False).returncode != 0):

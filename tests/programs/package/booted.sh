@@ -9,6 +9,8 @@ cd /root
 fails() { ! "$@"; }
 eventually() { timeout 60 bash -c "until $1; do sleep 0.1; done"; }
 start() { systemctl reset-failed; systemctl restart "${nodes[@]}"; eventually 'anel status --healthy >/dev/null'; }
+# By default, systemd refuses more than five starts in 10 s.
+back_up() { systemctl reset-failed anel-backup 2>/dev/null || true; systemctl start anel-backup; }
 as() { runuser -u "$1" -- "${@:2}"; }
 http_status() { python3 -c 'import http.client as h, sys
 c = h.HTTPConnection("127.0.0.1:5080"); c.request("GET", sys.argv[1]); print(c.getresponse().status)' "$1"; }
@@ -48,37 +50,43 @@ eventually 'journalctl -q -p info..info -o cat -u aneld@0 | grep "^node 0: anel 
 
 echo "the timer makes no backup until it has a target, and none without the target's disk"
 systemctl enable --now anel-backup.timer
-systemctl start anel-backup
+back_up
 [ ! -e $data/.anel/last-backup ]
 mkdir -p /srv/backup /mnt/backup
 mount --bind /srv/backup /mnt/backup
 sed -i 's/^#BACKUP_TARGET/BACKUP_TARGET/' /etc/anel/backup.env
-systemctl start anel-backup
+back_up
 anel send two
-systemctl start anel-backup
+back_up
 [ "$(anel read /mnt/backup/anel --raw | xargs)" = "one two" ]
 [ "$(stat -c %U /mnt/backup/anel $data/.anel/last-backup | xargs)" = "root anel" ]
 eventually 'anel status | grep "^last backup: "'
-systemctl is-active anel-backup-verify.timer
+echo "the weekly check heals the backup, and a failure stays in the status until a check is clean"
+a_week_passes() { echo $(($(date +%s) - 8 * 86400)) >/mnt/backup/anel/.last-check; }
 sed -i s/one/uno/ /mnt/backup/anel/output.txt
-systemctl start anel-backup-verify
+a_week_passes
+back_up
 anel verify --quiet /mnt/backup/anel
 anel rotate
 eventually "[ -e $data/output.000001.txt.zst -a ! -e $data/output.000001.txt ]"
 truncate -s 20 $data/output.000001.txt.zst
-fails systemctl start anel-backup-verify
-eventually "journalctl -u anel-backup-verify | grep 'anel repair $data --from BACKUP'"
+a_week_passes
+fails back_up
+eventually "journalctl -u anel-backup | grep 'anel repair $data --from BACKUP'"
+eventually 'anel status | grep "the full check has failed"'
+fails back_up
 anel repair $data --from /mnt/backup/anel
-systemctl start anel-backup-verify
+back_up
+eventually '! anel status | grep "the full check has failed"'
 echo "an upload follows each backup, and its failure shows"
 echo RESTIC_REPOSITORY=/nowhere >/etc/anel/offsite.env
 systemctl enable anel-offsite
-systemctl start anel-backup
+back_up
 eventually 'anel status | grep "^last upload: never"'
 systemctl disable anel-offsite
 systemctl disable --now anel-backup.timer
 umount /mnt/backup
-fails systemctl start anel-backup
+fails back_up
 [ -z "$(ls -A /mnt/backup)" ]
 
 echo "the gateway takes a new token without a restart, and cannot read the log"
@@ -114,13 +122,14 @@ systemctl restart anel-forward@sink
 eventually 'anel read --json --exec cat | cmp -s - /var/lib/anel-forward-sink/rows'
 systemctl disable --now anel-forward@sink
 
-echo "the signer signs"
+echo "a signer that was installed by hand signs, and its key is found"
 fails systemctl start anel-signer
 anel key new signer --rights read
 anel sign --new-key example.com/test --signing-key signing.key
 install -D -m 600 -t /etc/anel-signer signing.key signer.key_secret
 systemctl start anel-signer
-eventually 'anel prove 1 --heads /var/lib/anel-signer/heads >/dev/null 2>&1'
+eventually 'anel prove 1 >/dev/null 2>&1'
+[[ $(anel verify) == *"as signed"* ]]
 fails as anel ls /var/lib/anel-signer/heads
 systemctl stop anel-signer "${nodes[@]}"
 

@@ -43,10 +43,10 @@ def merge(entries, file):
 
 def check_that_everything_still_runs(operator):
     operator.check("last=$(anel send --sequences 'after the guides')")
-    wait_until(lambda: operator.run("anel prove $last --heads /var/lib/anel-signer/heads")[1] == 0, "the signer signs", 0.2)
+    wait_until(lambda: operator.run("anel prove $last")[1] == 0, "the signer signs", 0.2)
     operator.check("systemctl start anel-backup")
     operator.check("anel read /var/backups/anel --raw", ["hello, ring", "pay 100 to Ana", "after the guides"])
-    operator.check("anel verify /var/backups/anel --heads /var/lib/anel-signer/heads --public-key signing.key.pub")
+    operator.check("anel verify /var/backups/anel", ["as signed: sequences 1 to 9"])
     operator.check("anel status", ["ring: healthy"])
 
     queries = re.findall(r"^\| `(.*anel_.*)` \|", page("monitoring"), re.MULTILINE)
@@ -55,16 +55,20 @@ def check_that_everything_still_runs(operator):
         print(query, wait_until(lambda: operator.query(query), f"Prometheus has a result for {query}", 1)[0]["value"][1])
 
 
-def main():
+def follow_in_order(operator):
+    for name in ORDER:
+        print(f"--- {name}.md")
+        if name == "upgrade":
+            operator.check(INSTALL)
+        operator.follow(name)
+    check_that_everything_still_runs(operator)
+
+
+def main(follow):
     with Operator(cwd="/root") as operator:
         try:
             operator.check(f"useradd alice && {INSTALL}")
-            for name in ORDER:
-                print(f"--- {name}.md")
-                if name == "upgrade":
-                    operator.check(INSTALL)
-                operator.follow(name)
-            check_that_everything_still_runs(operator)
+            follow(operator)
         except AssertionError:
             print(operator.run("journalctl -q -n 30")[0])
             raise
@@ -72,4 +76,4 @@ def main():
 
 
 if __name__ == "__main__":
-    main()
+    main(follow_in_order)

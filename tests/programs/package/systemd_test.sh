@@ -51,7 +51,7 @@ END
     [ -e "$stage/test/passed" ]
 }
 failed=
-for program in booted_guides.py booted.sh; do
+for program in booted_production.py booted_guides.py booted.sh; do
     boot $program || failed+=" $program"
 done
 [ -z "$failed" ] || { echo "FAILED:$failed"; exit 1; }
