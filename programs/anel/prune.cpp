@@ -141,7 +141,7 @@ int run_prune(PruneFlags flags) {
     if (obstacle.empty() && limits->days != 0 && age > 2 * limits->days) {
         print_error(
             "anel prune: the oldest remaining message is {} days old, not {}. Only whole files are removed, and "
-            "idle time between two files counts as at most one day. To start a new file each day, run anel "
+            "a long pause between two files counts as one day. To start a new file each day, run anel "
             "settings --output-seconds 1d\n",
             age, limits->days);
     }
@@ -155,7 +155,8 @@ Command prune_command() {
     Command command{"prune", "Delete the oldest rotated output files", [flags] { return run_prune(*flags); }};
     add_folder_argument(command, flags->folder);
     command.add("--retention-bytes", &flags->bytes, "Maximum size of the output and its index, such as 20G", "BYTES");
-    command.add("--retention-days", &flags->days, "Keep the files from the last N days that have messages", "N");
+    command.add("--retention-days", &flags->days, "Keep the files from the last N days; a long pause counts as one day",
+                "N");
     command.add("--dry-run", &flags->dry_run, "Show what would be deleted");
     command.add("--json", &flags->json, "Print the report as JSON");
     command.footer =

@@ -22,6 +22,8 @@
 namespace anel {
 namespace {
 
+constexpr auto day_us = static_cast<WallTime>(seconds_of_day) * 1'000'000;
+
 /// `anel settings --yes` has allowed retention to remove an oversized file.
 Marker removal_permission(const Folders& folders) { return {folders.anel, "may-remove"}; }
 
@@ -44,6 +46,7 @@ public:
     Result<PruneReport> run() {
         using Obstacle = PruneReport::Obstacle;
         const auto rotated = ANEL_TRY(measure());
+        if (is_backup_) ANEL_TRY(spare_recent_messages());
         const auto removed_before = ANEL_TRY(removed_up_to(folders_.anel));
         if (options_.accepts_gap) accepted_below_ = ANEL_TRY(output_.oldest()).number;
         const auto readers = is_backup_ ? std::vector<ReaderName>{} : ANEL_TRY(list_readers(folders_));
@@ -113,6 +116,28 @@ private:
         std::uint64_t compressible = 0;  ///< how many of these bytes compression could save
         bool has_text = false;
     };
+
+    /// Whoever can write to the data folder chooses when its new files seem to begin, and so how old the earlier ones seem
+    /// to be. The times of the messages that a backup already has are out of their reach.
+    Result<void> spare_recent_messages() {
+        const WallTime oldest_us = options_.now_us - static_cast<WallTime>(limits_.days) * day_us;
+        for (const auto& file : manifest_) {
+            if (file.number > old_files_) break;
+            auto index = ANEL_TRY(IndexReader::open(folders_, file));
+            const Round last{manifest_.after(file.number).base_round};
+            for (Round round{file.base_round + 1}; round <= last;) {
+                const auto entry = ANEL_TRY(index.stored(round, last));
+                if (!entry) break;
+                // A time far ahead comes from a wrong clock, and would keep all later files for years.
+                if (entry->count != 0 && entry->wall_us > oldest_us && entry->wall_us < options_.now_us + day_us) {
+                    old_files_ = file.number - 1;
+                    return {};
+                }
+                round = entry->round.next();
+            }
+        }
+        return {};
+    }
 
     [[nodiscard]] bool exceeds(std::uint64_t bytes) const { return limits_.bytes != 0 && bytes > limits_.bytes; }
     /// @param number  the oldest remaining file
@@ -262,19 +287,21 @@ private:
 }  // namespace
 
 std::uint64_t count_old_files(const Manifest& manifest, std::uint64_t days, WallTime now_us) {
-    constexpr auto day_us = static_cast<WallTime>(seconds_of_day) * 1'000'000;
     const auto age_min = static_cast<WallTime>(days) * day_us;
+    const auto counted = [full_max = std::min(4 * day_us, age_min / 5)](WallTime gap) {
+        return gap <= full_max ? gap : std::min(gap, day_us);
+    };
     // No age exceeds the difference of the times, so this usually saves all the work in a young ledger.
     const auto may_be_old = [&](const OutputFile& file) { return file.begun_us <= now_us - age_min; };
     if (days == 0 || std::ranges::none_of(manifest.entries(), may_be_old)) return 0;
-    // Maps the start times of later files to their ages. An earlier time is kept only if its age is greater, so the
-    // nearest later time is always the best next step. The order is descending, so a new time usually goes to the end.
+    // Maps the start times of later files to their ages. An earlier time is kept only if its age is greater, and each
+    // step goes to the nearest later time. The order is descending, so a new time usually goes to the end.
     std::flat_map<WallTime, WallTime, std::greater<>> ages{{now_us, 0}};
     for (auto next = manifest.end() - 1; next != manifest.begin(); --next) {
         const auto earlier = ages.upper_bound(next->begun_us);
         if (earlier == ages.begin()) continue;
         const auto later = earlier - 1;
-        const WallTime age = later->second + std::min(later->first - next->begun_us, day_us);
+        const WallTime age = later->second + counted(later->first - next->begun_us);
         if (age >= age_min) return next->number - 1;
         ages.erase(earlier, std::find_if(earlier, ages.end(), [&](const auto& one) { return one.second > age; }));
         ages.emplace(next->begun_us, age);

@@ -77,6 +77,8 @@ struct PruneReport {
 /// alone exceed the limit. For example, with a limit of 1 GiB, a 3 GiB file is kept until another 1 GiB has been
 /// written. To override this rule, call allow_removal() or pass explicit limits in `options`.
 ///
+/// In a backup, the age limit also spares every file that has a younger message, and all later files.
+///
 /// Returns any error from open_to_read() or read_settings(). Can also fail with `io_failed` or `sync_failed`.
 Result<PruneReport> prune(const KnownLedger& known, const PruneOptions& options);
 
@@ -110,9 +112,9 @@ Result<void> allow_removal(const Folders& folders, std::uint64_t file, std::uint
 
 /// Returns the number of files that were rotated at least `days` days ago. A node's clock may be wrong by years, so we
 /// cannot simply subtract timestamps. Instead, we step forward from the time when the file was rotated to the current
-/// time, using the start times of later files as intermediate points. Each step counts as at most one day. The file's
-/// age is the largest total that any such path gives. A wrong clock therefore adds at most one day to the age, no
-/// matter how many files it has timestamped.
+/// time, using the start times of later files as intermediate points. A step of at most four days, and at most a fifth
+/// of the limit, counts in full, so that weekends do. A longer one counts as at most one day. A clock that jumps further
+/// therefore adds at most one day to the age, no matter how many files it has timestamped.
 ///
 /// For example, file 1 ends on Monday, and new files start on Tuesday and Wednesday. A node whose clock is a year ahead
 /// also starts a file each day. The path is Monday, Tuesday, Wednesday, and Wednesday next year, so the age is 3 days.

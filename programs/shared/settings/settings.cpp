@@ -428,7 +428,7 @@ const std::vector<Setting>& setting_table() {
                      "Delete the oldest rotated files when the output and its index exceed this size", "no limit")),
         stored(duration({"retention_days", "ANEL_RETENTION_DAYS"}, {0, 36'500}, std::chrono::days{1},
                         at(output, retention, &RetentionLimits::days),
-                        "Keep files for this many days, counting only days with messages; 0 means no limit")),
+                        "Keep files for this many days; a long pause counts as one day. 0 means no limit")),
         stored(one_of<Compress>({"compress", "ANEL_COMPRESS"}, {{"off", Compress::off}, {"zstd", Compress::zstd}},
                                 at(output, &OutputSettings::compress),
                                 "Compress rotated files, for example to output.000001.txt.zst")),

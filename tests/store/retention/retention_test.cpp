@@ -124,11 +124,11 @@ void check_backups(const std::function<std::function<void()>(RetentionFixture&)>
     }
 }
 
-std::uint64_t old_files(const std::vector<WallTime>& begun_on_days, WallTime today) {
+std::uint64_t old_files(const std::vector<WallTime>& begun_on_days, WallTime today, std::uint64_t days = 2) {
     Manifest manifest;
     for (const auto day : begun_on_days)
         manifest.push_back({.number = manifest.back().number + 1, .begun_us = day * one_day});
-    return count_old_files(manifest, 2, today * one_day);
+    return count_old_files(manifest, days, today * one_day);
 }
 
 std::string fault_of(const ReadResult<CommittedCursor>& committed) {
@@ -170,6 +170,20 @@ BOOST_AUTO_TEST_CASE(a_wrong_clock_shortens_retention_by_at_most_one_day) {
     BOOST_TEST(old_files({101, 102, 103}, 1) == 0U);
 }
 
+BOOST_AUTO_TEST_CASE(a_gap_counts_in_full_up_to_four_days_and_a_fifth_of_the_limit) {
+    BOOST_TEST(old_files({100, 104, 108, 112, 116}, 120, 20) == 1U);
+    BOOST_TEST(old_files({100, 104, 108, 112, 116}, 120, 19) == 0U);
+    BOOST_TEST(old_files({100, 105, 110, 115, 120, 125}, 130, 25) == 0U);
+    std::vector<WallTime> weekdays;
+    for (WallTime day = 7; day < 3653; ++day) {
+        if (day % 7 < 5) weekdays.push_back(day);
+    }
+    const auto old = old_files(weekdays, weekdays.back(), 7 * 365);
+    BOOST_TEST(weekdays.back() - weekdays.at(old - 1) >= 7 * 365);
+    BOOST_TEST(weekdays.back() - weekdays.at(old) < 7 * 365);
+    BOOST_TEST(old_files(weekdays, 9000, 7 * 365) <= old + 1);
+}
+
 BOOST_AUTO_TEST_CASE(retention_by_age_stays_accurate_when_two_clocks_disagree) {
     constexpr WallTime hour = one_day / 24;
     constexpr WallTime days = 8;
@@ -188,7 +202,7 @@ BOOST_AUTO_TEST_CASE(retention_by_age_stays_accurate_when_two_clocks_disagree) {
         for (const WallTime clock : {now, now + offset}) {
             const auto old = count_old_files(manifest, days, clock);
             BOOST_REQUIRE(old > 0U);
-            BOOST_TEST(now - rotated_at[old - 1] >= (days - 1) * one_day);
+            BOOST_TEST(now - rotated_at[old - 1] >= days * one_day - (seed % 4 < 2 ? days * one_day / 5 : one_day));
             BOOST_TEST(now - rotated_at[old] < (days + 4) * one_day);
         }
     }
