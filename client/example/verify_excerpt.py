@@ -5,6 +5,7 @@
 
 Exit status: 0 if every line is a signed message and none is missing between the first and the last, otherwise 1.
 An erased message must be named by a later record in the excerpt, unless you allow it.
+A head from before a restore counts, unless it covers messages that the signed note of that restore withdraws.
 The tree is that of RFC 6962, section 2.1. A head is a c2sp.org/tlog-checkpoint in a c2sp.org/signed-note.
 """
 
@@ -31,6 +32,9 @@ except ImportError:
 ERASED = re.compile(rb'\{"sequence":\d+,"round":\d+,(?:"time":"[-\dT:.Z]*",)? *"erased":"([A-Za-z\d+/]{43}=)[A-Za-z]{10}"\}\n')
 RECORD = re.compile(rb'\{"sequence":\d+,"round":\d+,"time":"[^"]*","node":\d+,"client\w*":"(?:[^"\\]|\\.)*","client_sequence":\d+,'
                     rb'"timestamp":-?\d+,"json":\{"anel_erased":\[((?:,?\[\d+,\d+\])+)\],"reason":"')
+HEAD = r"(?P<tree>anel/\w+/\w+/from/(?P<first>\d+))\n(?P<size>\d+)\n(?P<root>\S+)"
+RESTORE = (r"anel restore\n(?P<from>\S+)\n(?P<to>\S+)\n(?P<day>[-\d]+)T\S+\npinned (?P<pinned>\d+)\nrestored (?P<end>\d+)\n"
+           r"signed (?P<signed>\d+)")
 
 
 def fail(label, why):
@@ -54,30 +58,56 @@ def add_leaf(frontier, size, line):
         size //= 2
 
 
-def read_heads(folder, public_key):
-    """Returns the sequence of the tree's first leaf, and {last sequence: (root, paths of its heads)}."""
+def read_note(path, pattern, public_key):
+    """Returns the match of `pattern` with the text of a signed note."""
     name, key_id, encoded = public_key.strip().split("+", 2)
     key, key_id = Ed25519PublicKey.from_public_bytes(base64.b64decode(encoded)[1:]), bytes.fromhex(key_id)
+    text, _, rest = path.read_bytes().partition(b"\n\n")
+    signatures = re.findall(re.escape(f"\u2014 {name} ".encode()) + rb"(\S+)\n", rest)
+    signatures = [one[4:] for one in map(base64.b64decode, signatures) if one.startswith(key_id)]
+    try:
+        key.verify(signatures[0], text + b"\n")
+    except (IndexError, InvalidSignature):
+        text = b""
+    return re.fullmatch(pattern, text.decode()) or fail("BAD HEAD", f"{path} is not a head that was signed with this key")
+
+
+def follow_restores(restores, tree):
+    """Returns the newest tree that continues this one, and the last sequence that they have in common."""
+    shared, seen = float("inf"), set()
+    while tree in restores and tree not in seen:
+        seen.add(tree)
+        tree, shared = restores[tree]["to"], min(shared, int(restores[tree]["end"]))
+    return tree, shared
+
+
+def read_heads(folder, public_key):
+    """Returns the sequence of the tree's first leaf, and {last sequence: (root, paths of its heads)}."""
+    notes = [read_note(path, RESTORE, public_key) for path in sorted(folder.glob("[!.]*.restore"))]
+    restores = {note["from"]: note for note in notes}
     trees, heads = set(), {}
     for path in sorted(folder.rglob("*")):
         is_hidden = any(part.startswith(".") for part in path.relative_to(folder).parts)
-        if is_hidden or path.is_dir() or path.suffix in (".frontier", ".proof") or path.name == "signer.state":
+        if is_hidden or path.is_dir() or path.suffix in (".frontier", ".proof", ".restore") or path.name == "signer.state":
             continue
-        head = re.fullmatch(rb"((anel/\w+/\w+/from/(\d+))\n(\d+)\n(\S+)\n)\n(.*)", path.read_bytes(), re.DOTALL)
-        signatures = re.findall(re.escape(f"\u2014 {name} ".encode()) + rb"(\S+)\n", head[6]) if head else []
-        signatures = [one[4:] for one in map(base64.b64decode, signatures) if one.startswith(key_id)]
-        try:
-            key.verify(signatures[0], head[1])
-        except (IndexError, InvalidSignature):
-            fail("BAD HEAD", f"{path} is not a head that was signed with this key")
-        first, root = int(head[3]), base64.b64decode(head[5])
-        trees.add(head[2])
-        known_root, paths = heads.setdefault(first + int(head[4]) - 1, (root, []))
+        head = read_note(path, HEAD, public_key)
+        first, root = int(head["first"]), base64.b64decode(head["root"])
+        last = first + int(head["size"]) - 1
+        tree, shared = follow_restores(restores, head["tree"])
+        if last > shared:
+            fail("WITHDRAWN", f"{path} covers sequences {max(first, shared + 1)} to {last}, which a restore has lost")
+        trees.add(tree)
+        known_root, paths = heads.setdefault(last, (root, []))
         paths.append(path)
         if len(trees) > 1 or known_root != root:
             fail("BAD HEAD", f"{path} contradicts another head")
     if not heads:
         fail("BAD HEAD", f"{folder} contains no signed heads")
+    for note in (note for note in notes if follow_restores(restores, note["from"])[0] in trees):
+        end, signed = int(note["end"]), int(note["signed"])
+        lost = f"sequences {end + 1} to {signed}" if signed > end else f"any messages that were signed after sequence {end}"
+        anew = f"; signed anew: sequences {int(note['pinned']) + 1} to {end}" if int(note["pinned"]) < end else ""
+        print(f"withdrawn: {lost}, restored on {note['day']}{anew}")
     return first, heads
 
 
@@ -111,7 +141,8 @@ def connect_heads(heads, tree_first, first, last):
                 continue
             (old, old_path), (new, new_path) = sorted([(end, path), (last, heads[last][1][0])])
             proof = pathlib.Path(f"{path}.proof")
-            lines = proof.read_bytes().split(b"\n\n")[0].split(b"\n")[1:] if proof.is_file() else []
+            parts = proof.read_bytes().split(b"\n\n") if proof.is_file() else []  # restore notes may come first
+            lines = next((part for part in parts if part.startswith(b"old ")), b"").split(b"\n")[1:]
             hashes = [base64.b64decode(line) for line in lines]
             try:
                 roots = all(len(one) == 32 for one in hashes) and roots_by_proof(

@@ -61,7 +61,7 @@ groups:
         annotations: {summary: "the last successful backup is more than an hour old"}
       - alert: AnelBackupFails
         expr: anel_backups_failed > 0
-        annotations: {summary: "the last update of a backup of {{ $labels.instance }} has failed; anel status says why"}
+        annotations: {summary: "the last update or audit of a backup of {{ $labels.instance }} has failed; anel status says why"}
       - alert: AnelBackupFillsDisk
         expr: anel_backup_blocks_retention == 1
         for: 15m

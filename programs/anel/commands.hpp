@@ -32,6 +32,7 @@ namespace anel::command {
 [[nodiscard]] Command rotate_command();
 [[nodiscard]] Command send_command();
 [[nodiscard]] Command settings_command();
+[[nodiscard]] Command setup_command();
 [[nodiscard]] Command sign_command();
 [[nodiscard]] Command status_command();
 [[nodiscard]] Command up_command();

@@ -24,8 +24,8 @@ std::vector<Command> all_commands() {
         for (const auto& command : commands) all.emplace_back(with_variable_check(command)).group = group;
     };
     add("Basic", {up_command(), send_command(), watch_command(), read_command(), status_command()});
-    add("Operator", {doctor_command(), verify_command(), repair_command(), reset_command(), key_command(),
-                     settings_command(), rotate_command(), prune_command(), reader_command()});
+    add("Operator", {setup_command(), doctor_command(), verify_command(), repair_command(), reset_command(),
+                     key_command(), settings_command(), rotate_command(), prune_command(), reader_command()});
     add("Other", {mirror_command(), demo_command(), completion_command(), help_command()});
     add("Optional", {gateway_command(), backup_command(), restore_command(), migrate_command(), export_command(),
                      erase_command(), sign_command(), prove_command()});

@@ -11,6 +11,7 @@
 #include "programs/anel/support/await_head.hpp"
 #include "programs/anel/support/chosen_source.hpp"
 #include "programs/anel/support/read_exit_code.hpp"
+#include "programs/anel/support/signer_files.hpp"
 #include "programs/anel/support/this_machine.hpp"
 #include "programs/shared/cli/console.hpp"
 #include "programs/shared/cli/print_json.hpp"
@@ -53,8 +54,7 @@ int prove_message(const ProveFlags& flags) {
     return exit_success;
 }
 
-int prove_consistency(ProveFlags flags) {
-    if (!flags.sequence.empty()) flags.where.insert(flags.where.begin(), flags.sequence);
+int prove_consistency(const ProveFlags& flags) {
     const auto newest = std::filesystem::path{flags.heads} / signing::newest_head_name;
     const auto head = signing::read_head(flags.to.empty() ? newest : std::filesystem::path{flags.to}, nullptr);
     if (!head) return fail("prove", head.error());
@@ -71,19 +71,27 @@ int prove_consistency(ProveFlags flags) {
                                 plural(head->size, "message"), flags.from, why),
                     exit_incomplete);
     };
-    if (old && old->origin != head->origin)
+    const auto restores = signing::read_restores(flags.heads, nullptr);
+    if (!restores) return fail("prove", restores.error());
+    const signing::Lineage lineage{*restores, head->origin};
+    if (old && !lineage.shared_with(old->origin))
         return refuse("the two signed heads were written by different signers, or the signer started over");
+    if (old && (!lineage.keeps(*old) || !lineage.keeps(*head)))
+        return refuse("a restore has withdrawn some of the signed messages; anel verify names them");
     if (proof.old_size > head->size) return refuse(std::format("that has {}", proof.old_size));
     if (proof.old_size > 0 && proof.old_size < head->size) {
         const auto chosen = open_source(flags.where, flags.key_file);
         if (!chosen) return fail("prove", chosen.error());
         auto heads = signing::HeadList::open(flags.heads);
         if (!heads) return fail("prove", heads.error());
-        const auto first_new =
-            make_proof(*chosen->source, {std::move(*heads), *head, {head->origin.first.value + proof.old_size}});
+        auto in_newest_tree = *head;  // which has the frontiers
+        in_newest_tree.origin = lineage.newest();
+        const auto first_new = make_proof(
+            *chosen->source, {std::move(*heads), in_newest_tree, {head->origin.first.value + proof.old_size}});
         if (!first_new) return fail("prove", first_new.error().text, read_exit_code(first_new.error()));
-        proof = signing::consistency_before(*first_new);
+        proof.path = signing::consistency_before(*first_new).path;
     }
+    if (old && old->origin != head->origin) proof.restores = lineage.restores();
     if (old && !proof.holds_for(*old))
         return refuse(
             "the two signed heads describe different histories. This can happen if both the data folder and the "
@@ -93,7 +101,13 @@ int prove_consistency(ProveFlags flags) {
     return exit_success;
 }
 
-int run_prove(const ProveFlags& flags) { return flags.from.empty() ? prove_message(flags) : prove_consistency(flags); }
+int run_prove(ProveFlags flags) {
+    if (!flags.from.empty() && !flags.sequence.empty()) flags.where.insert(flags.where.begin(), flags.sequence);
+    const auto heads = flags.heads.empty() ? require_heads(folder_named(flags.where)) : flags.heads;
+    if (!heads) return fail("prove", heads.error());
+    flags.heads = *heads;
+    return flags.from.empty() ? prove_message(flags) : prove_consistency(flags);
+}
 
 }  // namespace
 
@@ -103,7 +117,8 @@ Command prove_command() {
                     [flags] { return run_prove(*flags); }};
     command.add("sequence", &flags->sequence, "The message's sequence; omit it with --from", "N");
     add_where_option(command, flags->where);
-    command.add("--heads", &flags->heads, "The folder that anel sign writes, or a copy of it", "DIR").required = true;
+    command.add("--heads", &flags->heads,
+                std::format("The folder that anel sign writes, or a copy of it ({})", default_heads_help), "DIR");
     command.add("--from", &flags->from, "Prove that the newest head extends this older head, given as a file or a size",
                 "HEAD|SIZE");
     command.add("--to", &flags->to, "Use this head instead of the newest", "HEAD").needs = "--from";
@@ -116,7 +131,7 @@ Command prove_command() {
         "or\n"
         "the heads contradict each other, 2 usage error or no ledger, 4 no feed responded.\n\n"
         "Examples:\n"
-        "  anel prove 42 shared_data --heads heads > 42.tlog-proof\n"
+        "  anel prove 42 shared_data > 42.tlog-proof\n"
         "  anel verify --proof 42.tlog-proof --public-key signing.key.pub\n"
         "  anel prove --from held.head shared_data --heads heads > since-held.proof";
     return command;

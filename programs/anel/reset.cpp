@@ -9,6 +9,7 @@
 #include "programs/anel/commands.hpp"
 #include "programs/anel/support/this_machine.hpp"
 #include "programs/shared/cli/console.hpp"
+#include "store/backup/set_aside.hpp"
 #include "store/read/folder_reader.hpp"
 
 namespace anel::command {
@@ -66,7 +67,10 @@ Result<int> reset(ResetFlags flags) {
         else ANEL_TRY(removed);
     }
     ANEL_TRY(kept);
+    ANEL_TRY(remove_restoring(folders));
     ANEL_TRY(folders.finish_filling());
+    for (const auto& path : set_aside_in(flags.folder))
+        std::print("Kept {}, which has the log from before a restore.\n", printable(path.string()));
     std::print("Reset {}. The next node to start will create a new ledger.\n", flags.folder);
     return exit_success;
 }

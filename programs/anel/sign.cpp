@@ -14,6 +14,7 @@
 #include "programs/anel/commands.hpp"
 #include "programs/anel/support/chosen_source.hpp"
 #include "programs/anel/support/read_exit_code.hpp"
+#include "programs/anel/support/signer_files.hpp"
 #include "programs/anel/support/this_machine.hpp"
 #include "programs/shared/cli/console.hpp"
 #include "programs/shared/cli/print_json.hpp"
@@ -61,7 +62,6 @@ Result<void> make_signing_key(const SignFlags& flags) {
 
 Result<signing::Signer> open_signer(const SignFlags& flags) {
     const auto refuse = [](std::string why) { return failure(ErrorCode::bad_configuration, std::move(why)); };
-    if (flags.heads.empty()) return refuse("--heads is required; see anel sign --help");
     if (flags.first.value_or(1) < 1) return invalid_value("--first", *flags.first, "at least 1");
     ANEL_TRY(check_reader_name(flags.reader));
     const auto key_text = signing::read_whole(ANEL_TRY(add_target_file(flags.signing_key)));
@@ -118,14 +118,26 @@ private:
         return is_moved_ || (flags_.until_end && end_ && signer_.cursor().sequence >= *end_);
     }
 
+    [[nodiscard]] bool is_being_restored() const {
+        return chosen_.folder &&
+               DataFolder::open(*chosen_.folder, Intent::enter).transform(&DataFolder::kind) == FolderKind::unfinished;
+    }
+
     ReadResult<void> tail() {
         while (!signalled() && !is_done()) {
             auto stepped = end_ ? read_next_batch() : start();
             ANEL_TRY(sign_if_due());
             if (stepped) continue;
             const auto fault = stepped.error().fault;
+            if (!flags_.until_end && is_being_restored()) {
+                end_.reset();
+                has_found_ = false;
+                sleep_for(slice);
+                continue;
+            }
             // A restore or `anel repair --adopt` gives the ledger a new id. Run start() again to handle that case.
-            if (fault == ReadFault::other_ledger && std::exchange(end_, std::nullopt)) continue;
+            const bool may_be_new = fault == ReadFault::other_ledger || fault == ReadFault::other_history;
+            if (may_be_new && std::exchange(end_, std::nullopt)) continue;
             if (fault == ReadFault::name_refused && has_started_) {
                 release_reader_name();
                 continue;
@@ -144,7 +156,10 @@ private:
             const auto bounds = ANEL_TRY(chosen_.source->find({}, slice));
             if (!bounds) return {};
             const auto first = flags_.first ? Sequence{static_cast<std::uint64_t>(*flags_.first)} : bounds->oldest;
-            if (signer_.is_empty()) signer_.begin(bounds->ledger, first);
+            if (const auto restore = ANEL_TRY(signer_.follow_restore(bounds->ledger)))
+                print_error("anel sign: the new tree {} begins; tell your auditor. Withdrawn: {}\n", restore->to.text(),
+                            restore->summary());
+            else if (signer_.is_empty()) signer_.begin(bounds->ledger, first);
             else signer_.accept_adoption(bounds->ledger);
             has_found_ = true;
         }
@@ -231,7 +246,11 @@ private:
         if (error.resume.value != 0)
             way = std::format(". To continue past this point, {}: --first {}", start_over_hint, error.resume.value);
         if (error.fault == ReadFault::other_ledger || error.fault == ReadFault::other_history) {
-            way = ". Nothing in this history was signed. To continue, " + start_over_hint;
+            way =
+                ". Nothing in this history was signed. After anel restore, the signer goes on once its heads have the "
+                ".restored "
+                "that the restore has left. Otherwise, " +
+                start_over_hint;
         }
         if (error.fault == ReadFault::name_refused) way = ". With --unnamed, retention does not wait for the signer";
         return fail("sign", error.text + way, read_exit_code(error));
@@ -251,13 +270,36 @@ private:
     bool is_moved_ = false;
 };
 
-int run_sign(const SignFlags& flags) {
+/// Fills in the signing key and the heads, unless the command line has named them.
+Result<void> choose_files(SignFlags& flags) {
+    const bool lacks_heads = flags.heads.empty() && flags.new_key.empty();
+    const bool has_files = !flags.signing_key.empty() && !lacks_heads;
+    if (has_files && (!flags.where.empty() || !flags.new_key.empty())) return {};
+    const auto folder = flags.where.empty() ? ANEL_TRY(folder_to_change("sign", {})) : folder_named(flags.where);
+    const auto defaults = signer_files_of(folder);
+    const auto choose = [&](std::string& flag, const std::filesystem::path& file, const char* option) -> Result<void> {
+        const auto safe = check_out_of_reach(file, folder);
+        if (!safe) return failure(safe.error().code, safe.error().cause, std::format("specify {}", option));
+        flag = file;
+        return {};
+    };
+    if (flags.signing_key.empty()) {
+        ANEL_TRY(choose(flags.signing_key, defaults.signing_key, "--signing-key"));
+        if (!flags.new_key.empty()) ANEL_TRY(Folder::create(defaults.signing_key.parent_path(), 0755));
+    }
+    if (lacks_heads && !callers_file_status(defaults.heads.parent_path()))
+        return failure(ErrorCode::bad_configuration, defaults.heads.parent_path().string() + " does not exist",
+                       "specify --heads");
+    return lacks_heads ? choose(flags.heads, defaults.heads, "--heads") : Result<void>{};
+}
+
+int run_sign(SignFlags flags) {
+    if (const auto chosen = choose_files(flags); !chosen) return fail("sign", chosen.error());
     if (!flags.new_key.empty()) {
         const auto made = make_signing_key(flags);
         return made ? exit_success : fail("sign", made.error());
     }
-    const auto folder = flags.where.empty() ? folder_to_change("sign", {}) : "";
-    auto chosen = folder.and_then([&](const auto&) { return open_source(flags.where, flags.key_file); });
+    auto chosen = open_source(flags.where, flags.key_file);
     if (!chosen) return fail("sign", chosen.error());
     auto signer = open_signer(flags);
     if (!signer) return fail("sign", signer.error());
@@ -272,8 +314,9 @@ Command sign_command() {
     Command command{"sign", "Tail the output and sign it, to make tampering detectable",
                     [flags] { return run_sign(*flags); }};
     add_where_option(command, flags->where);
-    command.add("--signing-key", &flags->signing_key, "The secret key", "FILE").required = true;
-    command.add("--heads", &flags->heads, "Folder for the signed heads, created if missing", "DIR");
+    command.add("--signing-key", &flags->signing_key, "The secret key (default: FOLDER-signer/signing.key)", "FILE");
+    command.add("--heads", &flags->heads,
+                "Folder for the signed heads, created if missing (default: FOLDER-signer/heads)", "DIR");
     command.add("--first", &flags->first, "Start a new tree at this sequence (default: the oldest message)", "N");
     command
         .add("--interval-ms", in_milliseconds(&flags->interval_ms, 0), "Maximum delay before a message is signed", "MS")
@@ -286,17 +329,18 @@ Command sign_command() {
     command
         .add("--new-key", &flags->new_key,
              "Generate a key with this name and exit; writes the --signing-key file and its .pub file", "NAME")
-        .excludes = {"where", "--heads", "--first", "--until-end"};
+        .excludes = {"--heads", "--first", "--until-end"};
     command.add("--json", &flags->json, "Print the new key or the final summary as JSON");
     add_key_option(command, flags->key_file);
     command.footer =
         "Run it on a separate machine, or as a separate user. It is safe to kill, and resumes from its newest head.\n"
+        "After anel restore, it goes on by itself, in a new tree if signed messages were lost.\n"
         "Use anel verify to check a folder against the heads, and anel prove to prove a single message.\n"
         "Exit codes: 0 success, or stopped while waiting for messages, 1 messages were deleted or damaged, signed\n"
         "messages are missing from the ledger, a file cannot be written, or signing was interrupted, 2 usage\n"
         "error or no ledger, 4 no feed responded (only with --until-end).\n\n"
         "Examples:\n"
-        "  anel sign --new-key example.com/orders --signing-key signing.key\n"
+        "  anel sign shared_data --new-key example.com/orders && anel sign shared_data\n"
         "  anel sign 127.0.0.1:7001..7003 --signing-key signing.key --heads heads";
     return command;
 }

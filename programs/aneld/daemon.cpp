@@ -14,6 +14,7 @@
 #include "programs/shared/settings/memory.hpp"
 #include "ring/core/version.hpp"
 #include "store/keys/one_time_key.hpp"
+#include "store/repair/auto_repair.hpp"
 
 namespace anel {
 namespace {
@@ -467,6 +468,8 @@ void Daemon::fail(const Error& error) {
     if (error.code == ErrorCode::disk_full && space_check_ && !is_stopping_)
         return pause({.is_full = true, .why = space_check_->warning(error)});
     exit_ = exit_status_of(error);
+    if (error.code == ErrorCode::modified_externally && !is_stopping_ && lacks_only_text(settings_.data))
+        exit_->exit_code = exit_code_heal;
     const bool may_change_id = !settings_.id;
     if (error.code == ErrorCode::id_taken && may_change_id && !is_stopping_) {
         log_warning("another node has the same id, so this node is choosing a new one");
@@ -494,7 +497,16 @@ void Daemon::check_progress() {
                                   settings_.node.self.value)});
     } else {
         progress_.poll(parts_.backend.replica_progress());
+        check_missing_text();
     }
+}
+
+/// An idle node writes nothing, so only the folder's health tells it.
+void Daemon::check_missing_text() {
+    if (exit_ || is_stopping_ || steady_now() < check_text_at_) return;
+    if (parts_.process.folder.last_report().count(WarningCode::output_changed) == 0) return;
+    check_text_at_ = steady_now() + std::chrono::seconds{5};
+    if (lacks_only_text(settings_.data)) exit_ = ExitStatus{exit_code_heal, "output.txt lacks text"};
 }
 
 void Daemon::pause(Pause reason) {

@@ -120,6 +120,8 @@ private:
 
 /// A pseudo exit code that restarts the node within the same process.
 inline constexpr int exit_code_restart = -1;
+/// Another one, which first writes missing text again.
+inline constexpr int exit_code_heal = -2;
 
 class Daemon final : Driver::Host {
 public:
@@ -205,6 +207,7 @@ private:
     void stop_asked(const std::string& signal);
     /// Runs once a second. Refreshes the warnings, and begins or ends a pause.
     void check_progress();
+    void check_missing_text();
     /// Leaves the ring until the disk works again. The ports stay open to report the reason to clients, readers and
     /// operators.
     void pause(Pause reason);
@@ -235,6 +238,7 @@ private:
     std::size_t listeners_max_ = 1024;
 
     Instant check_progress_at_{};
+    Instant check_text_at_{};
     bool is_stopping_ = false;
     std::optional<Pause> pause_;
     std::optional<ExitStatus> exit_;

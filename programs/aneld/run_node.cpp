@@ -32,6 +32,7 @@
 #include "ring/transport/own_host.hpp"
 #include "store/keys/key_files.hpp"
 #include "store/read/folder_reader.hpp"
+#include "store/repair/auto_repair.hpp"
 #include "store/retention/retention_thread.hpp"
 
 namespace anel {
@@ -123,10 +124,7 @@ LedgerOptions ledger_options_of(const Settings& settings, Synchronized<Histogram
     LedgerOptions options;
     options.folder = settings.data;
     options.format = settings.format;
-    options.settings = settings.output;
-    // An erasure needs space for a copy of the largest file.
-    if (is_jsonl(settings.format) && !settings.given.contains("output_bytes"))
-        options.settings.rotation.bytes = automatic_file_bytes;
+    options.settings = settings_of_new_ledger(settings);
     options.sync_took = [&](std::chrono::microseconds took) {
         sync_us.update([&](Histogram& all) { all.observe(static_cast<std::uint64_t>(took.count())); });
     };
@@ -267,7 +265,8 @@ private:
 
     /// Stopping the other threads waits for the disk, so make sure that the process can end even if the disk hangs.
     ExitStatus begin_shutdown(ExitStatus status) {
-        if (status.exit_code == exit_code_restart) exit_on_signal_ = exit_on_signal(signals_);
+        if (status.exit_code == exit_code_restart || status.exit_code == exit_code_heal)
+            exit_on_signal_ = exit_on_signal(signals_);
         else if (disk_) disk_->exit_if_hung(status);
         return status;
     }
@@ -312,6 +311,19 @@ void wait_for_space(const Settings& settings, const SpaceCheck& space_check) {
     } while (!space_check.has_space());
 }
 
+/// Returns whether missing text has stopped the node, and is back now.
+Result<bool> heal_if_due(const TextHealer& healer, const Result<ExitStatus>& ran) {
+    const bool is_due =
+        ran ? ran->exit_code == exit_code_heal
+            : ran.error().code == ErrorCode::modified_externally || ran.error().code == ErrorCode::folder_unusable;
+    if (!is_due) return false;
+    Signals signals;
+    const auto meanwhile = exit_on_signal(signals);
+    const bool is_healed = ANEL_TRY(healer.heal(ran.has_value()));
+    if (ran && !is_healed) return failure(ErrorCode::modified_externally, ran->text);
+    return is_healed;
+}
+
 /// Runs the node, and restarts it on request.
 ExitStatus run_with_restarts(const Settings& settings, MakeBackend make_backend) {
     keep_freed_memory();
@@ -320,8 +332,12 @@ ExitStatus run_with_restarts(const Settings& settings, MakeBackend make_backend)
         start_log(settings.log_level);
         name_in_log(settings.id);
         for (const auto& line : unknown_variables(own_variables())) log_warning("{}", line);
+        const TextHealer healer{settings.data};
         const auto ran = RunningNode{settings, make_backend}.run();
         if (ran && ran->exit_code == exit_code_restart) continue;
+        const auto healed = heal_if_due(healer, ran);
+        if (!healed) return exit_status_of(healed.error());
+        if (*healed) continue;
         if (ran) return *ran;
         const auto code = ran.error().code;
         const bool lacks_space = space_check && (code == ErrorCode::disk_full ||

@@ -14,7 +14,7 @@ function(install_folder_for_debian folder destination)
           PATTERN __pycache__ EXCLUDE)
 endfunction()
 install_for_debian(FILES ${debian}/aneld@.service ${debian}/anel-signer.service ${debian}/anel-backup.service
-                   ${debian}/anel-backup.timer ${debian}/anel-backup-verify.service ${debian}/anel-backup-verify.timer
+                   ${debian}/anel-backup.timer
                    ${debian}/anel-gateway.service ${debian}/anel-gateway.socket ${debian}/anel-forward@.service
                    ${debian}/anel-offsite.service DESTINATION lib/systemd/system)
 install_for_debian(PROGRAMS ${debian}/check-mount ${debian}/offsite DESTINATION libexec/anel)

@@ -40,11 +40,11 @@ ANEL_FIELDS(ReportedStatus::LivingNode, node, address, cluster_address, version,
 ANEL_FIELDS(ReportedStatus::Reader, name, sequence, behind, backup)
 ANEL_FIELDS(ReportedStatus, node, incarnation, version, commit, protocols, state, taking_pushes, refuses_because,
             warnings, epoch, coordinator, members, incarnations, ledger, nodes_expected, segment, round, sequence,
-            durable_round, readers, backup_age_seconds, upload_age_seconds, holder, parked, pending_messages,
-            pending_bytes, sessions, idempotency_keys, idempotency_window_seconds, clients, connections, keys_needed,
-            open_to_network, power_cut_risk, connections_max, memory_bytes, memory_bytes_max, uptime_ms,
-            token_timeout_ms, mode, configured_mode, hop_delay_ms, overdue_after_ms, timing, format, settings, time_ms,
-            data, http_port, http_bind, living, folder_round, copies, copies_wanted, unreached)
+            durable_round, readers, backup_age_seconds, audit_age_seconds, upload_age_seconds, holder, parked,
+            pending_messages, pending_bytes, sessions, idempotency_keys, idempotency_window_seconds, clients,
+            connections, keys_needed, open_to_network, power_cut_risk, connections_max, memory_bytes, memory_bytes_max,
+            uptime_ms, token_timeout_ms, mode, configured_mode, hop_delay_ms, overdue_after_ms, timing, format,
+            settings, time_ms, data, http_port, http_bind, living, folder_round, copies, copies_wanted, unreached)
 
 #undef ANEL_FIELDS
 #undef ANEL_READ

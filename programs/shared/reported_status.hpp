@@ -45,6 +45,7 @@ struct ReportedStatus {
     std::uint64_t durable_round = 0;
     std::vector<Reader> readers{};
     std::optional<std::int64_t> backup_age_seconds;
+    std::optional<std::int64_t> audit_age_seconds;
     std::optional<std::int64_t> upload_age_seconds;
     bool holder = false;
     bool parked = false;

@@ -64,6 +64,7 @@ constexpr auto rules = [] {
         {repair,    exclusive, fit, {yes,  yes, yes,    yes,   note,  some,      no,    yes,    no}},
         {adopt,     exclusive, fit, {yes,  yes, no,     yes,   yes,   some,      no,    yes,    yes}},
         {salvage,   exclusive, fit, {yes,  yes, yes,    yes,   yes,   yes,       no,    yes,    yes}},
+        {replace,   exclusive, fit, {yes,  yes, no,     no,    no,    yes,       no,    no,     no}},
         {reset,     exclusive, fit, {yes,  yes, yes,    yes,   yes,   yes,       no,    yes,    yes}},
     });
     // clang-format on
@@ -82,7 +83,8 @@ constexpr const char* newcomer_marker = "newcomer";
 constexpr const char* founder_marker = "founder";
 
 std::string_view text_of(Filler filler) {
-    return filler == Filler::backup ? "backup\n" : filler == Filler::restore ? "restore\n" : "";
+    constexpr std::array texts{"backup\n", "restore\n", "", "replacement\n"};
+    return texts.at(std::to_underlying(filler));
 }
 
 std::unexpected<Error> cannot_open(const Folders& folders, const Error& error, Needs needs) {
@@ -164,7 +166,8 @@ Result<DataFolder> DataFolder::open(const std::filesystem::path& path, Intent in
 
     // The kind must be found under the lock. But a refusal comes before a conflict, because waiting would not help.
     auto locked = take_lock(folder, rule.lock, run);
-    if (std::ranges::contains(std::array{Intent::enter, Intent::fill, Intent::update, Intent::reset}, intent)) {
+    if (std::ranges::contains(std::array{Intent::enter, Intent::fill, Intent::update, Intent::replace, Intent::reset},
+                              intent)) {
         std::ignore = folder.find_kind(ledger_folder);  // `.anel` may be anything, and belong to anybody
     } else if (const auto loaded = folder.reload(); !loaded) {
         return explain(folder, loaded.error(), rule.needs == Needs::fit ? loaded.error().error_number : 0);
@@ -234,6 +237,16 @@ std::unexpected<Error> DataFolder::refusal(Intent intent) const {
     }
     if (intent == Intent::update && kind_ != FolderKind::earlier)
         return unusable(name + " is not empty, and is not a backup that can be updated", "specify a new folder");
+    if (intent == Intent::replace) {
+        constexpr auto move_it = "move it aside, or specify a new folder";
+        if (kind_ == FolderKind::backup)
+            return unusable(name + " is a backup, not a data folder",
+                            "name the backup first, and then the data folder");
+        if (kind_ == FolderKind::replica)
+            return unusable(name + " is not empty, and belongs to a ring on several machines", move_it);
+        if (kind_ != FolderKind::mirror)
+            return unusable(name + " is not empty, and is not the data folder of a current ring", move_it);
+    }
     switch (kind_) {
         case FolderKind::replica: return refuse_replica(name, intent);
         case FolderKind::backup: return refuse_backup(name, intent);

@@ -43,6 +43,7 @@ enum class Intent : std::uint8_t {
     repair,   ///< repair the output from the journal
     adopt,    ///< begin a new ledger that continues the text
     salvage,  ///< like `adopt`, in a copy that the caller has made or checked
+    replace,  ///< set the log aside for a restored one
     reset,
 };
 
@@ -50,12 +51,19 @@ enum class Intent : std::uint8_t {
 enum class Run : bool { real, dry };
 
 /// The command that fills an unfinished folder.
-enum class Filler : std::uint8_t { backup, restore, migration };
+enum class Filler : std::uint8_t {
+    backup,
+    restore,
+    migration,
+    replacement,  ///< a restore, while it swaps the folder's earlier files for the restored ones
+};
 
 /// The file in `.anel` that makes a copy a backup. It lists the backup's contents.
 inline constexpr const char* backup_contents_name = "backup";
 /// The file in which `anel mirror` keeps its position.
 inline constexpr const char* mirror_state_name = ".anel-mirror";
+/// The file that says when the nodes have last written missing text again. It outlasts an adoption.
+inline constexpr const char* healed_name = ".anel.healed";
 
 /// An open data folder, which holds its lock as long as a copy of it exists. Its kind is that of the last open(), reload()
 /// or make_ledger_folders().

@@ -1,5 +1,5 @@
 // `.anel/last-backup` records when the last successful `anel backup --update` of this folder started. The off-site script
-// does the same in `.anel/last-upload`. Both are used only for status and metrics.
+// does the same in `.anel/last-upload`, and an update whose audit was clean in `.anel/last-audit`. All are used only for status and metrics.
 #pragma once
 
 #include <chrono>
@@ -12,9 +12,10 @@ namespace anel {
 
 inline constexpr const char* last_backup_file = "last-backup";
 inline constexpr const char* last_upload_file = "last-upload";
+inline constexpr const char* last_audit_file = "last-audit";
 
 /// Fails with `disk_full`, `io_failed` or `sync_failed`.
-/// @param name  one of the two files above
+/// @param name  one of the files above
 Result<void> write_backup_time(const Folders& folders, const char* name, std::chrono::sys_seconds time,
                                const std::optional<IndexEntry>& last = {});
 /// Returns the backup's last round, if it was recorded along with the time. If the journal is lost, this keeps a salvage

@@ -60,7 +60,9 @@ void narrow_permissions(const Folders& original, const Folders& copy) {
     usual |= (usual & (S_IRGRP | S_IROTH)) >> 2U;  // anyone who can read the output may also enter folders
     copy.data.restrict_to(original.data.permissions_of("."));
     auto names = copy.data.names().value_or(std::vector<std::string>{});
-    std::erase_if(names, [](const auto& name) { return name != ledger_folder && !is_text_name(name); });
+    std::erase_if(names, [](const auto& name) {
+        return name != ledger_folder && !is_text_name(name) && !is_time_of_check(name);
+    });
     narrow_all(original.data, copy.data, names, usual);
 }
 

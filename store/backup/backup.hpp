@@ -33,18 +33,23 @@ struct BackupReport {
 Result<BackupReport> backup(const std::filesystem::path& folder, const std::filesystem::path& target,
                             const Progress& progress = no_progress);
 
+struct UpdateOptions {
+    bool verifies = false;
+    bool accepts_move = false;   ///< follow a restored or adopted ledger even if the backup names another data folder
+    BackupHold* hold = nullptr;  ///< if set, it follows the backup. The caller finishes it
+};
+
 /// Adds all newly durable rounds to the backup in `target`, or creates a backup if `target` is new or empty. The backup
 /// stays restorable throughout, and keeps files that retention has deleted from `folder` (docs/internals/decisions/0062). New
-/// data is always verified. Old files are checked only by size, unless `verifies` is set.
+/// data is always verified. Old files are checked only by size, unless `verifies` is set. A restore or an adoption that has
+/// kept all of the backup's messages does not end it.
 ///
 /// Fails with `bad_configuration` or `folder_unusable` if the target is in use or belongs to a different ledger or
 /// history, and with `modified_externally` if the new data is damaged or deleted. May also fail with `disk_full`,
 /// `io_failed` or `sync_failed`.
 /// Also fails like open_to_read() for either folder, or with `try_again` if the source was just replaced, or is a
 /// replica that is behind the backup.
-/// @param hold  if set, it follows the backup. The caller finishes it
 Result<BackupReport> update_backup(const std::filesystem::path& folder, const std::filesystem::path& target,
-                                   const Progress& progress = no_progress, bool verifies = false,
-                                   BackupHold* hold = nullptr);
+                                   const Progress& progress = no_progress, const UpdateOptions& options = {});
 
 }  // namespace anel

@@ -55,6 +55,10 @@ Result<void> check_intact(const BackupReport& report, const std::filesystem::pat
                           const std::filesystem::path& target);
 inline constexpr const char* new_target_hint = "keep this backup, and back up into a new folder";
 
+/// Checks that the source has all rounds of the backup. Fails with `bad_configuration` if it has another ledger or history.
+/// Also fails with `modified_externally` or `try_again`, as update_backup() does.
+Result<void> check_continues(const LedgerSnapshot& source, const LedgerSnapshot& backup);
+
 /// Opens the folder for a copy of `original`, and creates it if necessary.
 Result<DataFolder> open_target(const Folders& original, const std::filesystem::path& target,
                                Intent intent = Intent::enter);

@@ -9,6 +9,7 @@
 #include "common/files/io/durable_file.hpp"
 #include "common/files/io/file_lock.hpp"
 #include "common/files/users/privilege.hpp"
+#include "common/text/escape.hpp"
 #include "ring/ledger/last_backup.hpp"
 #include "ring/ledger/output/output_writer.hpp"
 #include "store/backup/backup_steps.hpp"
@@ -98,20 +99,16 @@ Result<void> check_same_history(const Side& source, const Side& old) {
     return ours && ours->hash == theirs->hash ? Result<void>{} : other_history(source, old);
 }
 
-Result<void> check_continues(const Side& source, const Side& old) {
-    const auto& original = source.snapshot.view().file;
-    const auto& copy = old.snapshot.view().file;
-    if (same_file(original.present(), copy.present()) &&
-        ANEL_TRY(original.handle().status()).device == ANEL_TRY(copy.handle().status()).device)
-        return failure(ErrorCode::bad_configuration, std::format("cannot back up {} into itself", old.where()));
-    if (const auto id = copy.identity().id; id != original.identity().id) {
-        return failure(ErrorCode::bad_configuration,
-                       std::format("{} holds a different ledger from {}, which {}", old.where(), source.where(),
-                                   original.identity().left(id) ? "was restored or adopted since"
-                                                                : "was reset, or belongs to another ring"),
-                       new_target_hint);
-    }
-    return check_same_history(source, old);
+/// A practice restore continues the backup's ledger too, but must not take the backup away from its ring.
+Result<void> check_same_folder(const LedgerSnapshot& source, const LedgerSnapshot& old) {
+    const auto named = read_source(old.folders());
+    const auto folder = source.folders().path.string();
+    const auto target = old.folders().path.string();
+    if (source.view().id() == old.view().id() || named.empty() || named == place_of_folder(folder)) return {};
+    return failure(ErrorCode::bad_configuration,
+                   std::format("{} is the backup of {}, not of {}", target, named, folder),
+                   std::format("if the log has moved there, run: anel backup --update --moved {} {}",
+                               shell_word(folder), shell_word(target)));
 }
 
 Result<void> commit(const fs::path& target, const BackupReport& report, const Healed& healed) {
@@ -151,14 +148,15 @@ Error as_of_backup(Error error, const fs::path& folder) {
 }
 
 /// Stages an update, and commits it.
-Result<BackupReport> update(const fs::path& folder, const Folders& target, const Progress& progress, bool verifies,
-                            BackupHold* hold) {
+Result<BackupReport> update(const fs::path& folder, const Folders& target, const Progress& progress,
+                            const UpdateOptions& options) {
+    auto [verifies, accepts_move, hold] = options;
     const auto source = ANEL_TRY(open_source(folder).and_then(std::bind_front(snapshot_for, BackupKind::incremental)));
     auto opened = ANEL_TRY(open_to_read(target.path));
     const auto old = ANEL_TRY(LedgerSnapshot::take(std::move(opened)));
     const auto old_end = ANEL_TRY(old.end());
-    const auto source_end = ANEL_TRY(source.end());
-    ANEL_TRY(check_continues({source, source_end}, {old, old_end}));
+    ANEL_TRY(check_continues(source, old));
+    if (!accepts_move) ANEL_TRY(check_same_folder(source, old));
     if (hold != nullptr) hold->move_to(old_end.round, old_end.sequence);
     static_cast<void>(
         list_copy(source.folders(), {CopyKind::backup, place_of_folder(target.path)}));  // or the hold names it
@@ -199,8 +197,29 @@ Result<void> create_missing_output(const fs::path& target) {
 
 }  // namespace
 
+Result<void> check_continues(const LedgerSnapshot& source, const LedgerSnapshot& backup) {
+    const Side from{source, ANEL_TRY(source.end())};
+    const Side old{backup, ANEL_TRY(backup.end())};
+    const auto& original = source.view().file;
+    const auto& copy = backup.view().file;
+    if (same_file(original.present(), copy.present()) &&
+        ANEL_TRY(original.handle().status()).device == ANEL_TRY(copy.handle().status()).device)
+        return failure(ErrorCode::bad_configuration, std::format("cannot back up {} into itself", old.where()));
+    const auto id = copy.identity().id;
+    if (const auto left = original.identity().left(id); id != original.identity().id && left < old.end.sequence) {
+        return failure(ErrorCode::bad_configuration,
+                       std::format("{} holds a different ledger from {}, which {}", old.where(), from.where(),
+                                   left ? std::format("was restored or adopted without the messages after sequence {}",
+                                                      left->value)
+                                        : "was reset, or belongs to another ring"),
+                       new_target_hint);
+    }
+    return check_same_history(from, old);
+}
+
 Result<BackupReport> update_backup(const fs::path& folder, const fs::path& target, const Progress& progress,
-                                   bool verifies, BackupHold* hold) {
+                                   const UpdateOptions& options) {
+    auto* const hold = options.hold;
     const auto source = ANEL_TRY(open_source(folder)).folders;  // check the source before creating the target
     ANEL_TRY(add_target_folder(target));
     auto folders = ANEL_TRY(open_target(source, target, Intent::update));
@@ -223,7 +242,7 @@ Result<BackupReport> update_backup(const fs::path& folder, const fs::path& targe
         return create_backup(source, target, BackupKind::incremental, progress, claimed).transform(follow);
     }
     ANEL_TRY(create_missing_output(target));
-    auto report = update(folder, folders, progress, verifies, hold);
+    auto report = update(folder, folders, progress, options);
     const auto settled = settle_update(target);
     if (!report) return std::unexpected{as_of_backup(report.error(), folder)};
     ANEL_TRY(Result<void>{settled});
@@ -237,8 +256,9 @@ namespace {
 
 Result<bool> has_same_journal(const LedgerSnapshot& source, const LedgerSnapshot& old) {
     const Round last = ANEL_TRY(source.end()).round;
-    return ANEL_TRY(old.end()).round == last && old.mark().round == source.mark().round &&
-           old.newest_segment() == source.newest_segment() && old.output().newest() == source.manifest().back();
+    return old.view().id() == source.view().id() && ANEL_TRY(old.end()).round == last &&
+           old.mark().round == source.mark().round && old.newest_segment() == source.newest_segment() &&
+           old.output().newest() == source.manifest().back();
 }
 
 Result<bool> has_same_side_files(const DataFolder& from, const Folders& backup, const BackupContents& contents) {

@@ -14,6 +14,7 @@
 #include "common/text/lines.hpp"
 #include "ring/ledger/key_announcement.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
+#include "store/backup/set_aside.hpp"
 #include "store/repair/backup_commit.hpp"
 #include "store/verify/ledger_files.hpp"
 
@@ -35,6 +36,10 @@ bool is_ledger_name(const std::string& name) {
            (name.starts_with(old_ledger_prefix) && parse_number(name.substr(old_ledger_prefix.size())));
 }
 
+bool is_part_of_log(const std::string& name) {
+    return (is_part_of_copy(name) && !is_leftover(name)) || name == discarded_folder || name == healed_name;
+}
+
 Result<void> create_target(const std::filesystem::path& path, mode_t mode) {
     if (find_file(path)) return {};
     auto created = Folder::create(path, mode);
@@ -47,7 +52,8 @@ Result<File> claim_target(const DataFolder& target, Filler filler) {
     const auto locked = ANEL_TRY(DataFolder::open(target.path, Intent::enter));
     ANEL_TRY(take_exclusive_folder_lock(locked.data, locked));
     auto names = ANEL_TRY(target.data.names());
-    std::erase_if(names, [](const auto& name) { return is_placeholder(name) || is_leftover(name); });
+    std::erase_if(names,
+                  [](const auto& name) { return is_placeholder(name) || is_leftover(name) || set_aside_number(name); });
     // The ledger is copied first and deleted last. Output without a ledger is therefore the user's.
     const bool is_unfinished = ANEL_TRY(target.is_filled_by(filler));
     if (is_unfinished) std::erase_if(names, std::not_fn(is_part_of_copy));

@@ -17,6 +17,9 @@ namespace anel {
 /// Whether this entry of a data folder or backup is a ledger folder. Copy these before any output file.
 [[nodiscard]] bool is_ledger_name(const std::string& name);
 
+/// Whether this entry of a data folder or backup belongs to its log.
+[[nodiscard]] bool is_part_of_log(const std::string& name);
+
 /// Durably creates the folder, unless it exists. Fails with `folder_unusable` or `sync_failed`.
 Result<void> create_target(const std::filesystem::path& path, mode_t mode);
 

@@ -1,5 +1,6 @@
 #include "store/backup/hold.hpp"
 
+#include <algorithm>
 #include <format>
 #include <utility>
 
@@ -26,6 +27,12 @@ Result<std::string> hold_name_of(const std::filesystem::path& target) {
     const auto backup = ANEL_TRY(DataFolder::open(target, Intent::inspect));
     const auto series = ANEL_TRY(read_contents(backup)).value_or(BackupContents{}).series;
     return std::format("{}-{:08x}", name_for_target(text_of_path(target)), series >> 32U);
+}
+
+Result<void> make_hold(const Folders& folders, const std::filesystem::path& target, Round round, Sequence sequence) {
+    const auto name = ANEL_TRY(hold_name_of(target));
+    ANEL_TRY(remove_reader(folders, name));
+    return make_reader(folders, {name, sequence, {}, text_of_path(target), round});
 }
 
 BackupHold::BackupHold(std::filesystem::path folder, const std::filesystem::path& target)
@@ -69,7 +76,9 @@ void BackupHold::finish(const std::optional<Error>& failure) {
     change([&](const Folders& folders) -> Result<void> {
         if (!failure) return clear_backup_failures(folders, path_);
         if (keeps_everything_) ANEL_TRY(remove_reader(folders, stem_));
-        return record_backup_failure(folders, path_, failure->message());
+        const bool is_listed =
+            std::ranges::contains(ANEL_TRY(read_copies(folders)), place_of_folder(target_), &ListedCopy::place);
+        return record_backup_failure(folders, path_, is_listed, failure->message());
     });
 }
 

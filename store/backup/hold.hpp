@@ -18,6 +18,8 @@ namespace anel {
 
 /// Returns the name of the hold for the backup that is in this folder now. Fails like read_contents().
 Result<std::string> hold_name_of(const std::filesystem::path& target);
+/// Creates or replaces the hold of a backup that ends here. Also fails like make_reader().
+Result<void> make_hold(const Folders& folders, const std::filesystem::path& target, Round round, Sequence sequence);
 
 /// A backup without a hold is better than none, so these functions keep their error for the caller to report.
 class BackupHold {

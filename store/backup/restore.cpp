@@ -11,17 +11,21 @@
 #include <map>
 
 #include "common/files/io/durable_file.hpp"
+#include "common/files/io/env.hpp"
 #include "common/files/users/privilege.hpp"
 #include "common/reading/source.hpp"
 #include "common/text/lines.hpp"
 #include "ring/ledger/output/manifest_file.hpp"
+#include "store/backup/backup_steps.hpp"
 #include "store/backup/claim.hpp"
+#include "store/backup/set_aside.hpp"
 #include "store/read/copy_list.hpp"
 #include "store/read/erased_list.hpp"
 #include "store/read/erased_text.hpp"
 #include "store/read/reader_names.hpp"
 #include "store/repair/backup_commit.hpp"
 #include "store/repair/earlier/format_8.hpp"
+#include "store/retention/backup_failures.hpp"
 #include "store/verify/backup_contents.hpp"
 #include "store/verify/ledger_files.hpp"
 
@@ -128,6 +132,11 @@ bool is_part_of_backup(const std::string& name) {
            name == staging_folder;
 }
 
+/// A data folder that no longer says which log it has is most likely the one whose backup is restored.
+bool is_of_log(const Folders& folder, LedgerId ledger) {
+    return folder.anel.valid() && are_related(LedgerFile::id_at(folder.anel).value_or(ledger), ledger);
+}
+
 class Restorer {
 public:
     explicit Restorer(const RestoreOptions& options) : options_{options} {}
@@ -139,13 +148,17 @@ public:
         ANEL_TRY(claim_folder());
         auto report = copy().and_then([&] { return check_and_adopt(); });
         if (!report) {
-            static_cast<void>(clear_target(folder_));
+            static_cast<void>(old_ ? remove_restoring(*old_) : clear_target(folder_));
             if (report.error().code != ErrorCode::disk_full) return report;
-            return std::unexpected{does_not_fit(backup_, sizes_, folder_, report.error())};
+            return std::unexpected{does_not_fit(backup_, sizes_, old_.value_or(folder_), report.error())};
         }
-        ANEL_TRY(folder_.finish_filling());
-        if (const auto restored = open_to_read(options_.folder); restored && backup_.has_backup_files())
-            static_cast<void>(list_copies_after_restore(restored->folders, restored->file.identity().id, backup_));
+        if (old_) {
+            old_->anel = old_->journal = old_->checkpoint = {};
+            report->earlier = options_.folder / ANEL_TRY(swap_in_restored(*old_));
+        }
+        if (!options_.as_replica) ANEL_TRY(let_backups_go_on(*report));
+        ANEL_TRY(old_.value_or(folder_).finish_filling());
+        if (old_) static_cast<void>(remove_restoring(*old_));
         return report;
     }
 
@@ -172,8 +185,35 @@ private:
         const mode_t of_backup = (backup_.data.permissions_of(".") & ~mode_t{S_IWOTH}) | S_IRWXU;
         ANEL_TRY(create_target(path, options_.mode.value_or(of_backup)));
         folder_ = ANEL_TRY(DataFolder::open(path, Intent::fill));
+        if (ANEL_TRY(has_log())) {
+            ANEL_TRY(lock_old_folder());
+            ANEL_TRY(remove_restoring(*old_));
+            ANEL_TRY(make_subfolder(old_->data, restoring_folder));
+            folder_ = ANEL_TRY(DataFolder::open(path / restoring_folder, Intent::fill));
+        }
         marker_ = ANEL_TRY(claim_target(folder_, Filler::restore));
         return {};
+    }
+
+    /// What another command has left unfinished is no log, and claim_target() refuses it.
+    Result<bool> has_log() const {
+        if (options_.as_replica) return false;
+        if (folder_.kind() == FolderKind::unfinished) return folder_.is_filled_by(Filler::replacement);
+        const auto names = ANEL_TRY(folder_.data.names());
+        return std::ranges::any_of(names, is_part_of_log) || std::ranges::contains(names, restoring_folder);
+    }
+
+    Result<void> lock_old_folder() {
+        auto& old = old_.emplace(ANEL_TRY(DataFolder::open(options_.folder, Intent::replace)));
+        if (!options_.replaces) {
+            return unusable(options_.folder.string() + " is not empty, so nothing was changed",
+                            "to set its log aside in a subfolder, and restore the backup in its place, add --yes");
+        }
+        if (old.kind() == FolderKind::unfinished) ANEL_TRY(undo_swap(old));
+        if (!old.reload()) return {};
+        // A node in another container may hold only this lock.
+        old_ledger_ = old.anel.open_file("ledger", O_RDONLY | O_NONBLOCK).value_or(File{});
+        return old_ledger_.valid() ? take_exclusive_folder_lock(old_ledger_, old) : Result<void>{};
     }
 
     [[nodiscard]] bool is_left_out(std::optional<std::uint64_t> file) const { return file && *file <= left_out_; }
@@ -236,30 +276,167 @@ private:
         return folder_.join_log();
     }
 
+    /// Finds the copies of this log. Only a backup with the owner of the restored one is trusted like it.
+    Result<void> find_other_copies(LedgerId ledger) {
+        copies_ = {{CopyKind::backup, place_of_folder(options_.backup)}};
+        std::erase_if(copies_, [](const ListedCopy& copy) {
+            return set_aside_number(std::filesystem::path{copy.place}.filename());
+        });
+        const auto add_listed = [&](const Folders& folders) {
+            for (const auto& copy : known_copies(folders).value_or(std::vector<ListedCopy>{})) {
+                if (!std::ranges::contains(copies_, copy)) copies_.push_back(copy);
+            }
+        };
+        const auto source = read_source(backup_);
+        add_listed(backup_);
+        const bool has_old_list = old_ && is_of_log(*old_, ledger);
+        if (has_old_list) add_listed(*old_);
+        const auto found = find_copies(backup_, ledger, source.empty() ? place_ : source, copies_);
+        if (source == place_) copies_ = found;
+        // A copy that is gone, and that the operator has forgotten since, stays forgotten.
+        if (const auto known = has_old_list ? known_copies(*old_) : std::vector<ListedCopy>{}; has_old_list && known)
+            std::erase_if(copies_, [&](const ListedCopy& copy) {
+                return !std::ranges::contains(*known, copy) && !callers_file_status(copy.place);
+            });
+        const uid_t owner = ANEL_TRY(backup_.data.status()).owner;
+        for (const auto& copy : found) {
+            const auto status = callers_file_status(copy.place);
+            if (copy.kind != CopyKind::backup || copy.place == place_ ||
+                copy.place == place_of_folder(options_.backup) || !status ||
+                (status->owner != owner && status->owner != 0))
+                continue;
+            const auto other =
+                add_target_folder(copy.place).and_then([&] { return DataFolder::open(copy.place, Intent::read); });
+            if (!other || other->kind() != FolderKind::backup ||
+                !are_related(LedgerFile::id_at(other->anel).value_or(LedgerId{}), ledger))
+                continue;
+            if (const auto named = read_source(*other); named == source || named == place_ || named.empty())
+                other_backups_.push_back(*other);
+        }
+        return {};
+    }
+
+    Result<void> apply_decisions(RestoreReport& report) {
+        const auto as_error = [](const ReadError& error) { return Error{ErrorCode::io_failed, error.text}; };
+        const bool keeps = options_.erase && !options_.as_replica;
+        FolderReader reader{folder_.path};
+        if (!reader.refresh()) return {};
+        const LedgerId ledger = reader.identity().id;
+        auto old = old_ && is_of_log(*old_, ledger) ? old_ : std::nullopt;
+        report.was_other_log = old_ && old_->anel.valid() && !old;
+        // If the wrong backup was restored before, the folder's own log has been set aside.
+        for (const auto& path : old ? std::vector<std::filesystem::path>{} : set_aside_in(options_.folder)) {
+            if (const auto earlier = DataFolder::open(path, Intent::inspect); earlier && is_of_log(*earlier, ledger))
+                old = *earlier;
+        }
+        if (keeps)
+            report.kept =
+                ANEL_TRY(keep_decisions(folder_.path, {backup_, old, other_backups_}).transform_error(as_error));
+        FolderReader earlier{options_.folder};
+        if (const auto bounds = old_ ? earlier.find({}) : read_failure(ReadFault::no_ledger, "")) {
+            const auto kept =
+                SequenceSet::all().within(report.first_sequence, last_shared(reader, earlier).value_or(Sequence{}));
+            report.lost = SequenceSet::all().within(bounds->oldest, bounds->end).without(kept);
+        }
+        const auto listed = read_erased(reader.folders()).value_or(SequenceSet{});
+        report.unerased = ANEL_TRY(find_unerased(reader, listed));
+        if (report.unerased.empty()) return {};
+        // The list came from the data folder, so it must not make a later erasure destroy what the backup has kept.
+        if (!keeps) return write_erasure(reader.folders(), erased_list_name, {listed.without(report.unerased)});
+        reader.close();
+        report.kept->erased = std::exchange(report.unerased, {});
+        return options_.erase(folder_.path, report.kept->erased).transform_error(as_error);
+    }
+
     Result<RestoreReport> report_of(RepairReport adoption) {
         RestoreReport report{std::move(adoption)};
-        const auto restored = ANEL_TRY(open_to_read(options_.folder));
+        const auto restored = ANEL_TRY(open_to_read(folder_.path));
         report.first_sequence = ANEL_TRY(restored.output.oldest()).base_sequence.next();
         report.files_left_out = sizes_.count_up_to(left_out_);
-        // The list came from the data folder, so it must not make a later erasure destroy what the backup has kept.
-        const auto listed = read_erased(restored.folders).value_or(SequenceSet{});
-        FolderReader reader{options_.folder};
-        if (listed.empty() || !reader.refresh()) return report;
-        report.unerased = ANEL_TRY(find_unerased(reader, listed));
-        ANEL_TRY(write_erasure(restored.folders, erased_list_name, {listed.without(report.unerased)}));
+        if (!options_.as_replica) {
+            ANEL_TRY(find_other_copies(restored.file.identity().id));
+            static_cast<void>(replace_copies(restored.folders, copies_));
+        }
+        ANEL_TRY(apply_decisions(report));
+        // A running signer must find its note as soon as it sees the new ledger.
+        if (auto audit = options_.as_replica ? std::nullopt : options_.find_signer()) {
+            if (old_) audit->old_folder = options_.folder;
+            auto told = signing::tell_signer(folder_.path, *audit, options_.progress);
+            if (told) report.signer = std::move(*told);
+            else report.signer = {{}, false, told.error().message()};
+        }
         return report;
+    }
+
+    // --- the incremental backups of the restored folder ------------------------------------------
+
+    Result<void> let_backups_go_on(RestoreReport& report) {
+        const auto restored = ANEL_TRY(open_to_read(options_.folder).and_then([](OpenedLedger ledger) {
+            return LedgerSnapshot::take(std::move(ledger));
+        }));
+        std::vector<std::filesystem::path> paths;
+        other_backups_.push_back(std::exchange(backup_, {}));
+        for (const auto& backup : std::exchange(other_backups_, {})) {
+            const auto name = hold_name_of(backup.path);
+            const bool has_hold = name && find_reader(restored.folders(), *name).value_or(std::nullopt);
+            // A backup lists itself where it was updated, so a download or a copy of it gets no hold.
+            const auto listed = read_copies(backup).value_or(std::vector<ListedCopy>{});
+            const bool is_incremental =
+                has_hold || (backup.anel.find(verified_marker) &&
+                             std::ranges::contains(listed, place_of_folder(backup.path), &ListedCopy::place));
+            const auto source = read_source(backup);
+            if (is_incremental && (source == place_ || (source.empty() && has_hold)) &&
+                !set_aside_number(backup.path.filename()))
+                paths.push_back(backup.path);
+        }
+        for (const auto& path : paths) {
+            if (const auto done = let_go_on(restored, path, report); !done)
+                report.problems.push_back(
+                    std::format("the backup in {} cannot go on: {}", path.string(), done.error().message()));
+        }
+        return {};
+    }
+
+    static Result<void> let_go_on(const LedgerSnapshot& restored, const std::filesystem::path& path,
+                                  RestoreReport& report) {
+        const auto& folders = restored.folders();
+        const auto backup = ANEL_TRY(DataFolder::open(path, Intent::enter));
+        if (!ANEL_TRY(is_half_set_aside(backup.data))) {
+            // Its next update heals a damaged backup, or says what to do.
+            const auto old = open_to_read(path).and_then(
+                [](OpenedLedger ledger) { return LedgerSnapshot::take(std::move(ledger)); });
+            const auto end = old.and_then(&LedgerSnapshot::end);
+            if (!end) return {};
+            const auto continues = check_continues(restored, *old);
+            if (continues)
+                return hold_name_of(path) ? make_hold(folders, path, end->round, end->sequence) : Result<void>{};
+            if (continues.error().code != ErrorCode::bad_configuration) return {};
+        }
+        constexpr std::chrono::seconds timeout{10};
+        for (const auto begun = env().now(); backup.data.lock(LockKind::exclusive) == Lock::busy;
+             env().sleep(std::chrono::milliseconds{50})) {
+            if (env().now() - begun > timeout)
+                return unusable("it has later messages, and is in use by an upload",
+                                "once that has ended, rename the backup, so that the next update begins a new one");
+        }
+        if (const auto name = hold_name_of(path)) ANEL_TRY(remove_reader(folders, *name));
+        ANEL_TRY(clear_backup_failures(folders));
+        report.earlier_backups.push_back(path / ANEL_TRY(set_backup_aside(backup.data)));
+        return {};
     }
 
     Result<RestoreReport> check_and_adopt() {
         const auto explain = [&](Error error) { return explained(std::move(error)); };
         if (ANEL_TRY(needs_migration(folder_)))
-            ANEL_TRY(DataFolder::open(options_.folder, Intent::salvage).and_then(migrate_format_8));
-        ANEL_TRY(settle_restored_backup(options_.folder).transform_error(explain));
+            ANEL_TRY(DataFolder::open(folder_.path, Intent::salvage).and_then(migrate_format_8));
+        ANEL_TRY(settle_restored_backup(folder_.path).transform_error(explain));
         ANEL_TRY(folder_.reload());
         ANEL_TRY(mark_left_out().transform_error(explain));
-        leave_data_folder();
-        options_.copied();
-        const RepairOptions adoption{.folder = options_.folder,
+        if (!old_) {
+            leave_data_folder();
+            options_.copied();
+        }
+        const RepairOptions adoption{.folder = folder_.path,
                                      .mode = RepairMode::adopt,
                                      .accept_loss = options_.accept_loss,
                                      .is_own_copy = true,
@@ -269,8 +446,7 @@ private:
             ANEL_TRY((options_.as_replica ? prepare_repair(adoption) : repair(adoption)).transform_error(explain));
         if (options_.as_replica) ANEL_TRY(turn_into_replica());
         if (options_.accept_loss)  // the adoption may have given up more
-            report.given_up =
-                ANEL_TRY(verify_ledger(options_.folder, VerifyScope::checksums, options_.progress)).given_up;
+            report.given_up = ANEL_TRY(verify_ledger(folder_.path, VerifyScope::checksums, options_.progress)).given_up;
         return report_of(std::move(report));
     }
 
@@ -288,8 +464,13 @@ private:
     }
 
     const RestoreOptions& options_;
+    const std::string place_ = place_of_folder(options_.folder);
     DataFolder backup_;
-    DataFolder folder_;
+    DataFolder folder_;              ///< receives the copy
+    std::optional<DataFolder> old_;  ///< the locked data folder, if it has a log. `folder_` is then its `.restoring`
+    File old_ledger_;
+    std::vector<ListedCopy> copies_;  ///< for the restored folder's list
+    std::vector<DataFolder> other_backups_;
     File marker_;  ///< locked while this restore runs
     TextSizes sizes_;
     std::uint64_t left_out_ = 0;  ///< the files up to this number are not copied

@@ -8,6 +8,7 @@
 #include "common/files/users/privilege.hpp"
 #include "common/text/escape.hpp"
 #include "store/backup/backup.hpp"
+#include "store/backup/set_aside.hpp"
 #include "store/erase/rewrite.hpp"
 #include "store/read/erased_text.hpp"
 #include "store/repair/backup_commit.hpp"
@@ -16,41 +17,6 @@
 
 namespace anel {
 namespace {
-
-ListedCopy copy_with_hold(const ReaderName& hold) {
-    ListedCopy copy;
-    if (!append_unescaped(copy.place, hold.backup)) copy.place = hold.backup;
-    return copy;
-}
-
-/// Returns the last message that the ids of two ledgers allow them to have in common.
-Sequence shared_by_ancestry(const LedgerIdentity& one, const LedgerIdentity& other) {
-    const auto left = [](const LedgerIdentity& ledger, LedgerId id) {
-        return ledger.id == id ? Sequence{INT64_MAX} : ledger.left(id).value_or(Sequence{});
-    };
-    Sequence shared = left(one, other.id);
-    for (const auto& ancestor : other.ancestors)
-        shared = std::max(shared, std::min(left(one, ancestor.id), left(other, ancestor.id)));
-    return shared;
-}
-
-/// A folder that was rolled back keeps its id, so the hashes of the rounds have the last word, where both still have them.
-ReadResult<Sequence> last_shared(FolderReader& one, FolderReader& other) {
-    const auto differs = [&](Sequence sequence) -> Result<bool> {
-        const auto ours = ANEL_TRY(one.round_of(sequence));
-        const auto theirs = ANEL_TRY(other.round_of(sequence));
-        return ours && theirs && ours->hash != theirs->hash;
-    };
-    const Sequence oldest = std::max(ANEL_TRY(one.find({})).oldest, ANEL_TRY(other.find({})).oldest);
-    Sequence last = std::min({shared_by_ancestry(one.identity(), other.identity()), one.end(), other.end()});
-    if (last < oldest || !ANEL_TRY(differs(last))) return last;
-    for (Sequence first = oldest; first < last;) {
-        const Sequence middle{first.value + (last.value - first.value) / 2};
-        if (ANEL_TRY(differs(middle))) last = middle;
-        else first = middle.next();
-    }
-    return Sequence{last.value - 1};
-}
 
 /// The sizes of archives have changed. A list that no longer fits the keys must go on saying so.
 Result<void> renew_contents(const Folders& backup) {
@@ -75,17 +41,6 @@ Result<void> take_records(const Folders& backup, LedgerId ledger, std::span<cons
 
 }  // namespace
 
-Result<std::vector<ListedCopy>> known_copies(const Folders& folders) {
-    auto copies = ANEL_TRY(read_copies(folders));
-    for (const auto& reader : ANEL_TRY(list_readers(folders))) {
-        if (reader.is_hold() && !std::ranges::contains(copies, copy_with_hold(reader)))
-            copies.push_back(copy_with_hold(reader));
-    }
-    // A backup that was adopted in its place lists itself.
-    std::erase_if(copies, [own = place_of_folder(folders.path)](const ListedCopy& copy) { return copy.place == own; });
-    return copies;
-}
-
 std::string why_gone(const ListedCopy& copy, LedgerId ledger) {
     if (const auto status = callers_file_status(copy.place); !status || !status->is_folder()) {
         const int error = status ? ENOTDIR : status.error().error_number;
@@ -97,7 +52,7 @@ std::string why_gone(const ListedCopy& copy, LedgerId ledger) {
     if (copy.kind == CopyKind::mirror)
         return folders->data.has(mirror_state_name) == false ? "that folder has none" : "";
     if (folders->kind() == FolderKind::unfinished || is_unsettled_backup(*folders).value_or(true)) return "";
-    if (!folders->has_backup_files()) return "that folder has none";
+    if (!folders->has_backup_files()) return set_aside_in(copy.place).empty() ? "that folder has none" : "";
     return are_related(LedgerFile::id_at(folders->anel).value_or(ledger), ledger)
                ? ""
                : "that folder has one of another log";
@@ -165,7 +120,9 @@ ReadResult<SearchedBackup> search_backup(const std::string& backup, FolderReader
             ReadFault::malformed,
             backup + " is not a backup; to erase in another data folder, start a ring on it, and name it as FOLDER");
     ANEL_TRY(folder.refresh(copy.end()));
-    if (!are_related(copy.identity().id, folder.identity().id)) {
+    // Nodes may have run on an empty folder before it was restored.
+    const bool is_set_aside = set_aside_number(std::filesystem::path{backup}.filename()).has_value();
+    if (!is_set_aside && !are_related(copy.identity().id, folder.identity().id)) {
         return read_failure(ReadFault::malformed, std::format("{} is a backup of another log than {}", backup,
                                                               folder.folders().path.string()));
     }

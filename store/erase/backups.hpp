@@ -17,8 +17,6 @@
 
 namespace anel {
 
-/// Returns the listed copies, and the backups that only have a hold.
-Result<std::vector<ListedCopy>> known_copies(const Folders& folders);
 /// Says why no such copy of this log is in that place, or returns an empty string if one may be.
 [[nodiscard]] std::string why_gone(const ListedCopy& copy, LedgerId ledger);
 /// Returns the holds of backups that another backup has replaced in its place, as when disks take turns.

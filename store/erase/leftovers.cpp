@@ -14,6 +14,7 @@
 #include "common/text/utc_time.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 #include "ring/ledger/snapshot.hpp"
+#include "store/backup/set_aside.hpp"
 #include "store/read/erased_text.hpp"
 #include "store/search/message_filter.hpp"
 #include "store/verify/ledger_files.hpp"
@@ -197,6 +198,7 @@ private:
     }
 
     Result<bool> has_entry_text(const std::string& name) {
+        if (name == restoring_folder) return true;  // an interrupted restore has left it
         if (name.starts_with(".anel.") && name != discarded_folder) return has_old_ledger_text(name);
         const auto number = rotated_number(name);
         if (!number && name.starts_with("output")) return name != output_name;  // it may be in any format

@@ -11,6 +11,7 @@
 #include "ring/ledger/index/text_sums.hpp"
 #include "store/erase/journal_hold.hpp"
 #include "store/read/erased_text.hpp"
+#include "store/repair/backup_commit.hpp"
 #include "store/repair/healing/rotated_copy.hpp"
 #include "store/retention/disk_space.hpp"
 #include "store/search/word_index.hpp"
@@ -164,6 +165,24 @@ ReadResult<void> erase_in_files(const std::filesystem::path& folder, const Seque
     FileEraser eraser{reader, sequences, progress};
     reader.close();
     ANEL_TRY(eraser.erase(files));
+    return {};
+}
+
+// output.txt must stay the ledger's own file, and an interrupted restore starts over, so it is changed in place.
+ReadResult<void> erase_in_restored(const std::filesystem::path& folder, const SequenceSet& sequences,
+                                   const Progress& progress) {
+    FolderReader reader{folder};
+    ANEL_TRY(reader.refresh());
+    const Sequence rotated = reader.manifest().back().base_sequence;
+    ANEL_TRY(erase_in_files(folder, sequences.within({1}, rotated), progress));
+    const auto newest = sequences.within(rotated.next(), reader.end());
+    if (newest.empty()) return {};
+    const auto output = ANEL_TRY(reader.folders().data.open_file(output_name, O_RDWR));
+    for (const auto& text : ANEL_TRY(locate_listed(reader, newest))) {
+        for (const auto& range : text.ranges) ANEL_TRY(erase_in_place(output, range, newest));
+    }
+    ANEL_TRY(output.sync_data());
+    ANEL_TRY(forget_tail_hash(reader.folders(), reader.identity().id));
     return {};
 }
 

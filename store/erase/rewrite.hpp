@@ -22,4 +22,8 @@ ReadResult<void> check_space_to_erase(const std::filesystem::path& folder, const
 ReadResult<void> erase_in_files(const std::filesystem::path& folder, const SequenceSet& sequences,
                                 const Progress& progress);
 
+/// Like erase_in_files(), for a ledger that a restore has just begun, and that nobody else uses yet.
+ReadResult<void> erase_in_restored(const std::filesystem::path& folder, const SequenceSet& sequences,
+                                   const Progress& progress);
+
 }  // namespace anel

@@ -12,6 +12,7 @@
 #include "common/files/data_folder/remove_tree.hpp"
 #include "common/files/io/env.hpp"
 #include "common/text/small_file.hpp"
+#include "ring/ledger/marker.hpp"
 #include "ring/transport/key_pair.hpp"
 
 namespace anel {
@@ -210,6 +211,7 @@ Result<bool> keys_are_needed(const Folders& folders) {
 
 Result<void> disable_auth(const Folders& folders) {
     remove_abandoned(ANEL_TRY(open_clients(folders)), "key");
+    static_cast<void>(Marker{folders.anel, opened_marker}.put());  // a full disk must not keep the ring closed
     if (const auto removed = folders.anel.remove_empty_folder(clients_folder); !removed)
         return io_failure("remove .anel/clients to open the ring to everybody", removed.error().error_number);
     return folders.anel.sync();
@@ -257,7 +259,9 @@ Result<void> copy_keys(const Folders& from, const Folders& to) {
     }
     const auto names = ANEL_TRY(clients_with_keys(from));
     const auto old = ANEL_TRY(open_clients(from));
-    if (!old.valid()) return {};
+    if (!old.valid())
+        return ANEL_TRY(Marker(from.anel, opened_marker).exists()) ? Marker(to.anel, opened_marker).put()
+                                                                   : Result<void>{};
     const auto fresh = ANEL_TRY(make_folder(to, to.anel, clients_folder));
     for (const auto& name : names) ANEL_TRY(copy_key(old, fresh, file_of(name)));
     return {};

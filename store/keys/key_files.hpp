@@ -32,6 +32,8 @@ inline constexpr const char* server_public = "server.key";
 inline constexpr const char* status_key_file = "status.key";
 /// The folder in `.anel` that contains a NAME.key file for each authorized client.
 inline constexpr const char* clients_folder = "clients";
+/// A marker in `.anel` that tells a `clients` folder that was removed on purpose from a lost one.
+inline constexpr const char* opened_marker = "opened";
 /// Additional client keys, mounted as Compose or Kubernetes secrets.
 inline constexpr const char* secret_clients_folder = "/run/secrets/anel_clients";
 inline constexpr const char* no_client_keys_warning =

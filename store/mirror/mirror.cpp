@@ -103,18 +103,6 @@ Result<bool> has_text_at(const File& copy, std::string_view text, std::uint64_t 
     return as_text(there) == text;
 }
 
-/// Erases the listed messages in a range of whole lines, without a source to copy them from.
-Result<void> erase_in_place(const File& copy, const ByteRange& range, const SequenceSet& listed) {
-    std::string lines;
-    return for_each_chunk(copy.reader(), range, [&](BytesView chunk, std::uint64_t at) -> Result<void> {
-        lines += as_text(chunk);
-        if (!erase_lines(lines, listed).empty())
-            ANEL_TRY(copy.write({as_bytes(lines)}, at + chunk.size() - lines.size(), "mirror.write"));
-        lines.erase(0, lines.rfind('\n') + 1);
-        return {};
-    });
-}
-
 }  // namespace
 
 Mirror::Mirror(const std::filesystem::path& folder, std::filesystem::path target, Folder locked, Warn warn)

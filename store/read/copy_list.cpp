@@ -18,7 +18,6 @@ namespace anel {
 namespace {
 
 constexpr TextFormat copy_list_format{"copies", 1};
-constexpr const char* source_file_name = "source";
 
 const char* word_for(CopyKind kind) { return kind == CopyKind::backup ? "backup" : "mirror"; }
 
@@ -99,6 +98,23 @@ Result<std::vector<ListedCopy>> read_copies(const Folders& folders) {
     return copies;
 }
 
+ListedCopy copy_with_hold(const ReaderName& hold) {
+    ListedCopy copy;
+    if (!append_unescaped(copy.place, hold.backup)) copy.place = hold.backup;
+    return copy;
+}
+
+Result<std::vector<ListedCopy>> known_copies(const Folders& folders) {
+    auto copies = ANEL_TRY(read_copies(folders));
+    for (const auto& reader : ANEL_TRY(list_readers(folders))) {
+        if (reader.is_hold() && !std::ranges::contains(copies, copy_with_hold(reader)))
+            copies.push_back(copy_with_hold(reader));
+    }
+    // A backup that was adopted in its place lists itself.
+    std::erase_if(copies, [own = place_of_folder(folders.path)](const ListedCopy& copy) { return copy.place == own; });
+    return copies;
+}
+
 Result<void> list_copy(const DataFolder& folders, const ListedCopy& copy) {
     if (!folders.allows(Intent::erase) || std::ranges::contains(ANEL_TRY(read_copies(folders)), copy)) return {};
     return change_copies(folders, [&](std::vector<ListedCopy>& copies) {
@@ -113,11 +129,8 @@ Result<void> unlist_copies(const Folders& folders, const std::vector<ListedCopy>
     return change_copies(folders, [&](std::vector<ListedCopy>& listed) { std::erase_if(listed, is_given); });
 }
 
-Result<void> list_copies_after_restore(const DataFolder& folders, LedgerId ledger, const Folders& backup) {
-    const auto own = place_of_folder(folders.path);
-    ANEL_TRY(list_copy(folders, {CopyKind::backup, place_of_folder(backup.path)}));
-    if (read_source(backup) != own || !folders.allows(Intent::erase)) return {};
-    auto copies = ANEL_TRY(read_copies(folders));
+std::vector<ListedCopy> find_copies(const Folders& backup, LedgerId ledger, const std::string& own,
+                                    std::vector<ListedCopy> copies) {
     auto places = places_beside(place_of_folder(backup.path));
     places.append_range(places_beside(own));
     places.append_range(copies | std::views::transform(&ListedCopy::place));
@@ -134,6 +147,10 @@ Result<void> list_copies_after_restore(const DataFolder& folders, LedgerId ledge
         if (read_source(*other) == own) add({CopyKind::backup, other->path.string()});
         std::ranges::for_each(read_copies(*other).value_or(std::vector<ListedCopy>{}), add);
     }
+    return copies;
+}
+
+Result<void> replace_copies(const Folders& folders, const std::vector<ListedCopy>& copies) {
     return change_copies(folders, [&](std::vector<ListedCopy>& listed) { listed = copies; });
 }
 
@@ -150,6 +167,34 @@ std::string read_source(const Folders& backup) {
     const auto stored = file.valid() ? file.read_start(bytes_max).value_or("") : "";
     std::string_view text = stored;
     return place_in(take_until('\n', text));
+}
+
+Sequence shared_by_ancestry(const LedgerIdentity& one, const LedgerIdentity& other) {
+    const auto left = [](const LedgerIdentity& ledger, LedgerId id) {
+        return ledger.id == id ? Sequence{INT64_MAX} : ledger.left(id).value_or(Sequence{});
+    };
+    Sequence shared = left(one, other.id);
+    for (const auto& ancestor : other.ancestors)
+        shared = std::max(shared, std::min(left(one, ancestor.id), left(other, ancestor.id)));
+    return shared;
+}
+
+/// A folder that was rolled back keeps its id, so the hashes of the rounds have the last word, where both still have them.
+ReadResult<Sequence> last_shared(FolderReader& one, FolderReader& other) {
+    const auto differs = [&](Sequence sequence) -> Result<bool> {
+        const auto ours = ANEL_TRY(one.round_of(sequence));
+        const auto theirs = ANEL_TRY(other.round_of(sequence));
+        return ours && theirs && ours->hash != theirs->hash;
+    };
+    const Sequence oldest = std::max(ANEL_TRY(one.find({})).oldest, ANEL_TRY(other.find({})).oldest);
+    Sequence last = std::min({shared_by_ancestry(one.identity(), other.identity()), one.end(), other.end()});
+    if (last < oldest || !ANEL_TRY(differs(last))) return last;
+    for (Sequence first = oldest; first < last;) {
+        const Sequence middle{first.value + (last.value - first.value) / 2};
+        if (ANEL_TRY(differs(middle))) last = middle;
+        else first = middle.next();
+    }
+    return Sequence{last.value - 1};
 }
 
 }  // namespace anel

@@ -13,10 +13,13 @@
 
 #include "anel/ids.hpp"
 #include "ring/ledger/data_folder.hpp"
+#include "store/read/folder_reader.hpp"
+#include "store/read/reader_names.hpp"
 
 namespace anel {
 
 inline constexpr const char* copy_list_name = "copies";
+inline constexpr const char* source_file_name = "source";
 
 enum class CopyKind : std::uint8_t { backup, mirror };
 
@@ -34,16 +37,27 @@ struct ListedCopy {
 
 /// Skips damaged lines. Also fails with `unsupported`.
 Result<std::vector<ListedCopy>> read_copies(const Folders& folders);
+[[nodiscard]] ListedCopy copy_with_hold(const ReaderName& hold);
+/// Returns the listed copies, and the backups that only have a hold.
+Result<std::vector<ListedCopy>> known_copies(const Folders& folders);
 /// Does nothing in a folder that cannot erase.
 Result<void> list_copy(const DataFolder& folders, const ListedCopy& copy);
 Result<void> unlist_copies(const Folders& folders, const std::vector<ListedCopy>& copies);
 
-/// Adds the backup to the list of a folder that was restored from it. If that folder replaces the backup's source, this
-/// also adds the later copies that it can find: beside the two folders, and in the lists of other copies.
-Result<void> list_copies_after_restore(const DataFolder& folders, LedgerId ledger, const Folders& backup);
+Result<void> replace_copies(const Folders& folders, const std::vector<ListedCopy>& copies);
+
+/// Returns `copies`, and the other copies of the data folder in the place `own` that it can find: beside that folder and
+/// one of its backups, and in the lists of other copies.
+[[nodiscard]] std::vector<ListedCopy> find_copies(const Folders& backup, LedgerId ledger, const std::string& own,
+                                                  std::vector<ListedCopy> copies);
 
 Result<void> write_source(const Folders& backup, const std::filesystem::path& source);
 /// Returns the place of the backup's data folder, or an empty string if it names none.
 [[nodiscard]] std::string read_source(const Folders& backup);
+
+/// Returns the last message that the ids of two ledgers allow them to have in common.
+[[nodiscard]] Sequence shared_by_ancestry(const LedgerIdentity& one, const LedgerIdentity& other);
+/// Returns the last message that two refreshed readers have in common. Fails like FolderReader::find().
+ReadResult<Sequence> last_shared(FolderReader& one, FolderReader& other);
 
 }  // namespace anel

@@ -101,6 +101,17 @@ SequenceSet erase_lines(std::span<char> lines, const SequenceSet& listed) {
     return erased;
 }
 
+Result<void> erase_in_place(const File& file, const ByteRange& range, const SequenceSet& listed) {
+    std::string lines;
+    return for_each_chunk(file.reader(), range, [&](BytesView chunk, std::uint64_t at) -> Result<void> {
+        lines += as_text(chunk);
+        if (!erase_lines(lines, listed).empty())
+            ANEL_TRY(file.write({as_bytes(lines)}, at + chunk.size() - lines.size(), "erase.write"));
+        lines.erase(0, lines.rfind('\n') + 1);
+        return {};
+    });
+}
+
 ReadAt with_erasures(ReadAt read, const SequenceSet& listed) {
     if (listed.empty()) return read;
     return [read = std::move(read), &listed](std::span<std::byte> into, std::uint64_t at) -> Result<std::size_t> {

@@ -13,6 +13,8 @@ namespace anel {
 
 /// Erases the listed messages among these whole lines, and returns those that were not erased yet.
 SequenceSet erase_lines(std::span<char> lines, const SequenceSet& listed);
+/// Erases the listed messages in a range of whole lines, neither atomically nor durably. Fails like File::write().
+Result<void> erase_in_place(const File& file, const ByteRange& range, const SequenceSet& listed);
 /// Returns a function that reads like `read`, but with the listed messages erased. It must not outlive `listed`.
 [[nodiscard]] ReadAt with_erasures(ReadAt read, const SequenceSet& listed);
 

@@ -292,7 +292,16 @@ Result<void> checkpoint_backup(const DataFolder& backup, LedgerId ledger) {
     return write_checkpoint(backup, ledger, checkpoint, true);
 }
 
+Result<void> forget_tail_hash(const Folders& folders, LedgerId ledger) {
+    auto checkpoint = ANEL_TRY(newest_checkpoint(folders, ledger));
+    if (!checkpoint) return {};
+    checkpoint->mark.tail_hash = 0;
+    return write_checkpoint(folders, ledger, *checkpoint, true);
+}
+
 Result<void> remove_before_checkpoint(const Folders& backup, LedgerId ledger) {
+    // A data folder that a restore has set aside also has these copies of text.
+    for (const auto* name : {"spare", "tail"}) ANEL_TRY(remove_ledger({backup.path, backup.anel}, name));
     const auto mark = ANEL_TRY(newest_mark(backup, ledger)).value_or(CheckpointMark{});
     for (const auto& [folder, kept] :
          {std::pair{backup.checkpoint, mark.round.value}, {backup.journal, mark.segment.value}}) {

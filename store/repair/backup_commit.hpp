@@ -59,6 +59,8 @@ Result<void> settle_restored_backup(const std::filesystem::path& backup);
 /// Makes the whole journal of a locked backup obsolete, so that its output.txt can be rewritten. Safe to interrupt.
 /// Fails like settle_update(), or with `modified_externally` if the journal has the only intact copy of some text.
 Result<void> checkpoint_backup(const DataFolder& backup, LedgerId ledger);
+/// Rewrites the checkpoint without the hash of the output's end, which an erasure changes. Fails like write_checkpoint().
+Result<void> forget_tail_hash(const Folders& folders, LedgerId ledger);
 /// Durably deletes a backup's obsolete segments and checkpoints, and keeps no spares. Fails with `io_failed` or `sync_failed`.
 Result<void> remove_before_checkpoint(const Folders& backup, LedgerId ledger);
 

@@ -288,7 +288,6 @@ std::vector<std::string> describe(const RepairReport& report, const RepairOption
             lines.push_back("if another copy has the lost messages, you can bring them back at any time with " +
                             heal_command(options.folder));
         }
-        lines.emplace_back("existing backups can no longer be updated: keep them, and back up into a new folder");
     }
     for (const auto& name : report.archives_put_aside) {
         lines.push_back(std::format("rewrote a damaged file; the original is kept as {}", name));

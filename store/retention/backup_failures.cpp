@@ -35,7 +35,10 @@ bool is_hold_of(const ReaderName& reader, const std::string& name) {
 
 std::string name_for_target(std::string_view target) { return std::format("backup-{:08x}", crc32c(as_bytes(target))); }
 
-Result<void> record_backup_failure(const Folders& folders, std::string_view target, std::string_view cause) {
+Result<void> record_backup_failure(const Folders& folders, std::string_view target, bool is_listed,
+                                   std::string_view cause) {
+    const auto readers = ANEL_TRY(list_readers(folders));
+    if (!is_listed && !std::ranges::contains(readers, target, &ReaderName::backup)) return {};
     const auto folder = ANEL_TRY(make_folder(folders, folders.anel, failures_folder));
     auto file = ANEL_TRY(NewFile::create(folder, {.kind = "failure"}));
     ANEL_TRY(file.append({as_bytes(std::format("the last update of the backup in {} failed: {}", target, cause))}));
@@ -48,6 +51,17 @@ Result<void> clear_backup_failures(const Folders& folders, std::string_view upda
     for (const auto& name : names) {
         const bool has_hold = std::ranges::any_of(readers, [&](const auto& one) { return is_hold_of(one, name); });
         if (!has_hold || name == name_for_target(updated)) ANEL_TRY(folders.anel.remove(path_in_ledger(name)));
+    }
+    return {};
+}
+
+Result<void> copy_backup_failures(const Folders& from, const Folders& to) {
+    for (const auto& name : ANEL_TRY(names_of_failures(from))) {
+        const auto file = ANEL_TRY(from.anel.open_file(path_in_ledger(name), O_RDONLY | O_NONBLOCK));
+        if (!file.valid()) continue;
+        const auto folder = ANEL_TRY(make_folder(to, to.anel, failures_folder));
+        const auto text = ANEL_TRY(file.read_start(failure_bytes_max));
+        ANEL_TRY(replace_file(folder, name, text, "failure"));
     }
     return {};
 }

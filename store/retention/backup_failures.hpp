@@ -16,9 +16,13 @@ namespace anel {
 /// @param target  as in ReaderName::backup
 [[nodiscard]] std::string name_for_target(std::string_view target);
 
-Result<void> record_backup_failure(const Folders& folders, std::string_view target, std::string_view cause);
+/// Does nothing unless the target has a hold or is listed, because a mistyped path protects nothing.
+/// @param is_listed  whether `.anel/copies` has the target
+Result<void> record_backup_failure(const Folders& folders, std::string_view target, bool is_listed,
+                                   std::string_view cause);
 /// Forgets the failures of all targets that have no hold, and of `updated`, unless that is empty.
 Result<void> clear_backup_failures(const Folders& folders, std::string_view updated = {});
+Result<void> copy_backup_failures(const Folders& from, const Folders& to);
 /// Returns a warning for each failure.
 Result<std::vector<std::string>> list_backup_failures(const Folders& folders);
 

@@ -71,6 +71,7 @@ Result<void> FolderHealth::inspect(const Folders& folders, Inventory& inventory,
     using enum WarningCode;
     const auto wall_time = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
     report.backup_age = age_of_backup(folders, last_backup_file, wall_time);
+    report.audit_age = age_of_backup(folders, last_audit_file, wall_time);
     report.upload_age = age_of_backup(folders, last_upload_file, wall_time);
     report.settings = ANEL_TRY(read_settings(folders));
     report.readers = ANEL_TRY(list_readers(folders));
@@ -85,6 +86,16 @@ Result<void> FolderHealth::inspect(const Folders& folders, Inventory& inventory,
 
     for (const auto& text : check_settings_(report.settings)) report.warn(settings, text);
     if (!output_fault_.empty()) report.warn(output_changed, output_fault_);
+    if (const auto age = age_of_backup({folders.path, {}, folders.data}, healed_name, wall_time);
+        age && *age < std::chrono::days{1}) {
+        report.warn(
+            output_healed,
+            std::format(
+                "output.txt was truncated, moved or deleted, and has been written again from the journal; no message "
+                "was lost. Only the ring may change it: keep logrotate away from it, and remove messages with anel "
+                "erase. This warning ends after a day, or with rm {}",
+                (folders.path / healed_name).string()));
+    }
     for (const auto& text : ANEL_TRY(list_backup_failures(folders))) report.warn(backup_failed, text);
     report.warnings.append_range(message_warnings_);
     if (const auto file = inventory.find_missing(folders); file != 0) {

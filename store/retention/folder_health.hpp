@@ -20,7 +20,8 @@ namespace anel {
 enum class WarningCode {
     settings,        ///< the node's settings differ from the ledger's
     output_changed,  ///< see OutputCheck
-    backup_failed,   ///< the last update of one backup has failed
+    output_healed,   ///< missing text was written again within the last day
+    backup_failed,   ///< the last update or audit of one backup has failed
     signer_stalled,
     damaged,  ///< a message is unreadable, a file is missing, or the off-site copy has failed its check
     not_compressed,
@@ -43,6 +44,7 @@ struct FolderReport {
     DiskSpace disk;
     std::vector<ReaderName> readers;
     std::optional<std::chrono::seconds> backup_age;  ///< the time since the last `anel backup --update`, if any
+    std::optional<std::chrono::seconds> audit_age;   ///< the same for its last clean audit
     std::optional<std::chrono::seconds> upload_age;  ///< the same for the off-site copy
     bool is_held_by_backup = false;                  ///< a file is due for deletion, but a backup lacks it
     std::string blocker;  ///< describes the reader or oversized file that blocks retention, or would block it

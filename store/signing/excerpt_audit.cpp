@@ -195,6 +195,7 @@ Result<ExcerptReport> audit_excerpt(const Excerpt& excerpt, const std::filesyste
         auditor.take_file(excerpt, name);
     }
     auditor.finish();
+    report.heads.set_resigned_apart();
     for (const auto& name : excerpt.others) {
         const auto duplicate = is_duplicate(excerpt, name);
         if (!duplicate) report.heads.unreadable.push_back(duplicate.error().message());

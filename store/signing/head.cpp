@@ -1,9 +1,12 @@
 #include "store/signing/head.hpp"
 
+#include <algorithm>
 #include <cstring>
 #include <format>
+#include <ranges>
 
 #include "common/base/try.hpp"
+#include "common/reading/source.hpp"
 #include "common/text/lines.hpp"
 
 namespace anel::signing {
@@ -14,6 +17,23 @@ constexpr std::uint64_t head_number_max = std::uint64_t{1} << 62U;
 
 std::string head_text(const Head& head) {
     return std::format("{}\n{}\n{}", head.origin.text(), head.size, hash_lines({head.root}));
+}
+
+std::string restore_text(const RestoreNote& restore) {
+    return std::format("{}{}\n{}\n{}\npinned {}\nrestored {}\nsigned {}\n", restore_note_start, restore.from.text(),
+                       restore.to.text(), restore.time, restore.pinned.value, restore.end.value,
+                       restore.withdrawn.value);
+}
+
+/// Consumes one line. The caller finds any fault by serializing the result.
+Origin take_origin(std::string_view& text) {
+    Origin origin;
+    take_until('/', text);
+    origin.ledger = {parse_hash(take_until('/', text)).value_or(0)};
+    origin.tree = parse_hash(take_until('/', text)).value_or(0);
+    take_until('/', text);
+    origin.first = {parse_number(take_until('\n', text)).value_or(0)};
+    return origin;
 }
 
 }  // namespace
@@ -27,8 +47,8 @@ std::optional<Tree> Head::tree_with(std::vector<Hash> frontier) const {
     return tree && tree->root() == root ? tree : std::nullopt;
 }
 
-Head sign_head(const Origin& origin, const Tree& tree, const SigningKey& key) {
-    Head head{.origin = origin, .size = tree.size(), .root = tree.root(), .note = {}};
+Head sign_root(const Origin& origin, std::uint64_t size, const Hash& root, const SigningKey& key) {
+    Head head{.origin = origin, .size = size, .root = root, .note = {}};
     head.note = key.sign(head_text(head));
     return head;
 }
@@ -43,11 +63,7 @@ Result<Head> parse_unchecked_head(std::string_view note) {
     auto rest = text;
     Head head;
     head.note = note;
-    take_until('/', rest);
-    head.origin.ledger = {parse_hash(take_until('/', rest)).value_or(0)};
-    head.origin.tree = parse_hash(take_until('/', rest)).value_or(0);
-    take_until('/', rest);
-    head.origin.first = {parse_number(take_until('\n', rest)).value_or(0)};
+    head.origin = take_origin(rest);
     head.size = parse_number(take_until('\n', rest)).value_or(0);
     if (const auto roots = take_hash_lines(rest); roots && !roots->empty()) head.root = roots->front();
     const auto fits = [](std::uint64_t number) { return number > 0 && number <= head_number_max; };
@@ -56,6 +72,60 @@ Result<Head> parse_unchecked_head(std::string_view note) {
         return failure(ErrorCode::malformed, "it is not a signed head written by anel sign");
     }
     return head;
+}
+
+std::string RestoreNote::summary() const {
+    auto text = withdrawn > end ? sequences_text(end.next(), withdrawn)
+                                : std::format("any messages that were signed after sequence {}", end.value);
+    text += ", restored on " + time.substr(0, time.find('T'));
+    if (pinned < end) text += "; signed anew, because no head ended there: " + sequences_text(pinned.next(), end);
+    return text;
+}
+
+RestoreNote sign_restore(RestoreNote restore, const SigningKey& key) {
+    restore.note = key.sign(restore_text(restore));
+    return restore;
+}
+
+Result<RestoreNote> open_restore(std::string_view note, const PublicKey* key) {
+    if (key != nullptr) ANEL_TRY(key->open(note));
+    const auto text = note_text(note).value_or("");
+    auto rest = text;
+    take_until('\n', rest);
+    RestoreNote restore;
+    restore.note = note;
+    restore.from = take_origin(rest);
+    restore.to = take_origin(rest);
+    restore.time = take_until('\n', rest);
+    for (auto* sequence : {&restore.pinned, &restore.end, &restore.withdrawn}) {
+        take_until(' ', rest);
+        sequence->value = std::min(parse_number(take_until('\n', rest)).value_or(0), head_number_max);
+    }
+    if (restore_text(restore) == text && restore.time.find_first_not_of("0123456789-T:.Z") == text.npos) return restore;
+    return failure(ErrorCode::malformed, "it is not a restore note written by anel sign");
+}
+
+// Each note is used once, so even notes that form a circle lead to an end.
+Lineage::Lineage(std::vector<RestoreNote> notes, const Origin& member) : newest_{member} {
+    const auto take = [&](const Origin& origin, Origin RestoreNote::* side) {
+        const auto found = std::ranges::find(notes, origin, side);
+        if (found == notes.end()) return false;
+        restores_.insert(side == &RestoreNote::from ? restores_.end() : restores_.begin(), *found);
+        notes.erase(found);
+        return true;
+    };
+    while (take(newest_, &RestoreNote::from)) newest_ = restores_.back().to;
+    for (Origin oldest = member; take(oldest, &RestoreNote::to);) oldest = restores_.front().from;
+}
+
+std::optional<Sequence> Lineage::shared_with(const Origin& origin) const {
+    Sequence shared{INT64_MAX};
+    if (origin == newest_) return shared;
+    for (const auto& restore : restores_ | std::views::reverse) {
+        shared = std::min(shared, restore.end);
+        if (restore.from == origin) return origin.first == newest_.first ? shared : Sequence{};
+    }
+    return std::nullopt;
 }
 
 std::string hash_lines(const std::vector<Hash>& hashes) {

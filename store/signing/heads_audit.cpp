@@ -23,6 +23,7 @@
 #include "store/signing/erasure_audit.hpp"
 #include "store/signing/heads_folder.hpp"
 #include "store/signing/proof.hpp"
+#include "store/signing/restored.hpp"
 
 namespace anel::signing {
 namespace {
@@ -103,13 +104,13 @@ public:
     HeadsAuditor(FolderReader& reader, const Bounds& bounds, HeadsReport& report, const Progress& progress)
         : reader_{reader}, bounds_{bounds}, report_{report}, progress_{progress} {}
 
-    void run(const std::vector<HeadFile>& heads) {
-        judge_all(heads);
+    void run(const std::vector<HeadFile>& heads, const VisitHead& visit = {}) {
+        judge_all(heads, visit);
         erasures_.add_to(report_);
     }
 
 private:
-    void judge_all(const std::vector<HeadFile>& heads) {
+    void judge_all(const std::vector<HeadFile>& heads, const VisitHead& visit) {
         const Sequence first = newest().origin.first;
         judged_ = {std::max(first, bounds_.oldest).value - 1};
         report_unsigned_ranges();
@@ -120,6 +121,7 @@ private:
             if (file.head.last() > bounds_.end) return report_cut();
             if (file.head.last() >= judged_) judge(file);
             else if (!is_signers_own(file.path)) report_.unchecked.push_back(file.path.string());
+            if (visit) visit(file, file.head.last() == judged_ ? tree_ : read_tree(file.path, file.head));
         }
         if (!accounted_ || judged_ != bounds_.end) return;
         const std::uint64_t text_end = reader_.output().size().value_or(0);
@@ -318,7 +320,10 @@ void accept_proven_erasures(const FolderReader& reader, const PublicKey& key, He
         unsigned_yet.add(record.erasure.sequences);
         const auto proof = open_proof(record.proof, key);
         if (!proof) continue;
-        auto named = named_by_proof(*proof, report.newest->origin).also_in(report.unrecorded);
+        auto named = named_by_proof(*proof, report.lineage->newest());
+        for (const auto& restore : report.lineage->restores())
+            named.add(named_by_proof(*proof, restore.from).within({1}, *report.lineage->shared_with(restore.from)));
+        named = named.also_in(report.unrecorded);
         if (named.empty()) continue;
         report.unrecorded = report.unrecorded.without(named);
         report.erasures.push_back({std::move(named), proof->sequence()});
@@ -381,18 +386,44 @@ std::optional<std::string> HeadsReport::difference() const {
     const auto changed = std::ranges::find(differing, false, &SequenceRange::is_unknown);
     if (changed != differing.end()) return changed->text();
     if (!strays.empty()) return strays.front();
+    if (!withdrawn.empty()) return withdrawn.front();
     if (!unreadable.empty()) return unreadable.front();
     if (!differing.empty()) return differing.front().text();
     if (!allows_unrecorded && !unrecorded.empty()) return unrecorded_text(*this);
     if (is_of_excerpt && !unchecked.empty()) return unchecked.front();
-    if (vouched.empty()) return "the folder has none of the messages that these heads cover";
+    if (vouched.empty() && resigned.empty()) return "the folder has none of the messages that these heads cover";
     return std::nullopt;
 }
 
 bool HeadsReport::is_inconclusive() const {
-    return difference() && refused.empty() && strays.empty() &&
+    return difference() && refused.empty() && strays.empty() && withdrawn.empty() &&
            (allows_unrecorded || unrecorded.empty() || !differing.empty()) &&
            std::ranges::all_of(differing, &SequenceRange::is_unknown);
+}
+
+void HeadsReport::set_resigned_apart() {
+    SequenceSet matching;
+    for (const auto& range : vouched) matching.add(range.first, range.last);
+    resigned = resigned.also_in(matching);
+    if (resigned.empty()) return;
+    vouched.clear();
+    for (const auto& [first, last] : matching.without(resigned).ranges()) vouched.push_back({first, last});
+    for (const auto& [first, last] : resigned.ranges())
+        unvouched.push_back({first, last, "unchanged since a restore, but the heads from before it were withdrawn"});
+}
+
+std::string_view HeadsReport::label() const {
+    if (!withdrawn.empty() && difference() == withdrawn.front()) return "WITHDRAWN";
+    return is_inconclusive() ? inconclusive_label : "";
+}
+
+ReadResult<HeadsReport> audit_some_heads(FolderReader& reader, const std::vector<HeadFile>& heads,
+                                         const VisitHead& visit, const Progress& progress) {
+    HeadsReport report;
+    report.newest = heads.back().head;
+    const auto bounds = ANEL_TRY(reader.find({}));
+    HeadsAuditor{reader, bounds, report, progress}.run(heads, visit);
+    return report;
 }
 
 std::string needs_frontier_text(Sequence last) {
@@ -421,6 +452,9 @@ Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::
              true});
         return of_heads;
     }
+    if (!report->differing.empty() && reader.refresh() && awaits_signer(heads, reader.identity().id))
+        report->differing.back().why += "; the log was restored, so start anel sign, which records that";
+    report->set_resigned_apart();
     const auto strays = find_stray_text(folder, reader);
     report->strays = strays ? *strays : std::vector<std::string>{strays.error().text};
     if (const auto round = strays ? ANEL_TRY(reader.first_round_out_of_order()) : std::nullopt) {
@@ -441,9 +475,10 @@ std::vector<std::string> describe(const HeadsReport& report) {
     };
     if (report.newest) {
         lines.push_back(std::format("heads: {} for tree {}, signed up to sequence {}", report.heads,
-                                    report.newest->origin.text(), report.newest->last().value));
+                                    report.lineage->newest().text(), report.newest->last().value));
     }
     list("as signed", report.vouched, &SequenceRange::text);
+    if (report.lineage) list("withdrawn", report.lineage->restores(), &RestoreNote::summary);
     list("not verified", report.unvouched, &SequenceRange::text);
     list("erased", report.erasures, [](const RecordedErasure& one) {
         return std::format("{}, as recorded in sequence {}", one.sequences.text(), one.record.value);
@@ -471,6 +506,7 @@ std::vector<std::string> describe(const HeadsReport& report) {
     list(inconclusive_label, unknown, &SequenceRange::text);
     list("NOT AS SIGNED", changed, &SequenceRange::text);
     list("NOT AS SIGNED", report.strays, std::identity{});
+    list("WITHDRAWN", report.withdrawn, std::identity{});
     list("BAD HEAD", report.refused, std::identity{});
     return lines;
 }
@@ -515,29 +551,44 @@ Result<std::vector<HeadFile>> read_heads(const std::filesystem::path& heads, con
     // guaranteed to include all earlier heads.
     const auto newest = read_head(heads / newest_head_name, key);
     const auto paths = ANEL_TRY(list_heads(heads));
+    const auto restores = read_restores(heads, key);
+    if (!restores) report.refused.push_back(restores.error().message());
+    std::filesystem::path first_path;
     for (const auto& path : paths) {
         auto head = newest && path == heads / newest_head_name ? newest : read_head(path, key);
         if (!head) {
             report.refused.push_back(head.error().message());
-        } else if (!found.empty() && head->origin != found.front().head.origin) {
+            continue;
+        }
+        if (!report.lineage) {
+            report.lineage.emplace(restores.value_or(std::vector<RestoreNote>{}), head->origin);
+            first_path = path;
+        }
+        if (const auto shared = report.lineage->shared_with(head->origin); !shared) {
             report.refused.push_back(
                 std::format("the signed heads {} and {} belong to different trees, because the signer started over",
-                            found.front().path.string(), path.string()));
+                            first_path.string(), path.string()));
+        } else if (*shared < head->last()) {
+            report.withdrawn.push_back(
+                std::format("{} covers {}, which a restore has lost; if you accept that loss, remove this head",
+                            path.string(), sequences_text(std::max(shared->next(), head->origin.first), head->last())));
         } else {
             found.push_back({path, std::move(*head)});
         }
     }
     std::ranges::stable_sort(found, {}, [](const HeadFile& file) { return file.head.size; });
     compare_heads(found, report);
+    for (const auto& restore : report.lineage ? report.lineage->restores() : std::vector<RestoreNote>{}) {
+        Sequence pinned = restore.pinned;
+        for (const auto& file : found) {
+            if (file.head.origin == restore.from) pinned = std::max(pinned, file.head.last());
+        }
+        report.resigned.add(SequenceSet::all().within(pinned.next(), *report.lineage->shared_with(restore.from)));
+    }
     if (paths.empty()) report.refused.push_back(std::format("{} contains no signed heads", heads.string()));
     if (!found.empty()) report.newest = found.back().head;
     report.heads = found.size();
     return found;
-}
-
-bool is_signers_own(const std::filesystem::path& path) {
-    const auto month = path.parent_path().filename().string();
-    return last_by_name(path) && month.size() == 7 && month.find_first_not_of("0123456789") == 4 && month[4] == '-';
 }
 
 }  // namespace anel::signing

@@ -5,11 +5,13 @@
 #pragma once
 
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "common/base/progress.hpp"
+#include "store/read/folder_reader.hpp"
 #include "store/read/sequence_set.hpp"
 #include "store/signing/head.hpp"
 
@@ -32,8 +34,11 @@ struct RecordedErasure {
 };
 
 struct HeadsReport {
-    std::uint64_t heads = 0;     ///< the number of heads signed by the key
-    std::optional<Head> newest;  ///< the newest head signed by the key
+    std::uint64_t heads = 0;         ///< the number of heads signed by the key
+    std::optional<Head> newest;      ///< the newest head signed by the key
+    std::optional<Lineage> lineage;  ///< the tree of the heads, and those that it continues
+    SequenceSet resigned;            ///< messages that were signed anew after a restore, and that no earlier head pins
+    std::vector<std::string> withdrawn;  ///< errors for heads that cover messages which a restore has lost
     /// Errors for files that are not valid heads, and for heads that conflict with each other.
     std::vector<std::string> refused;
     /// Heads that cannot be checked because all of their messages were deleted. This is not an error. Heads that the
@@ -62,6 +67,10 @@ struct HeadsReport {
     [[nodiscard]] std::optional<std::string> difference() const;
     /// Whether the audit failed only because something could not be checked.
     [[nodiscard]] bool is_inconclusive() const;
+    /// The word for the verdict, unless that is the usual one for a difference.
+    [[nodiscard]] std::string_view label() const;
+    /// Moves the messages in `resigned` from `vouched` to `unvouched`. Call this last.
+    void set_resigned_apart();
 };
 
 /// Read-only, so it is safe while the ring and the signer run. Fails with `bad_configuration` if the heads cannot be
@@ -90,8 +99,11 @@ struct HeadFile {
 /// @param key  if null, signatures are not checked
 Result<std::vector<HeadFile>> read_heads(const std::filesystem::path& heads, const PublicKey* key, HeadsReport& report);
 
-/// Whether the signer wrote this file, judging by its name and its YYYY-MM folder. Otherwise, we assume that an auditor
-/// added it.
-[[nodiscard]] bool is_signers_own(const std::filesystem::path& path);
+/// Is called for each head in order, with its tree if that is known.
+using VisitHead = std::function<void(const HeadFile&, const std::optional<Tree>&)>;
+/// Only compares the messages with these heads. Fails like FolderReader::find().
+/// @param heads  smallest first, and not empty
+ReadResult<HeadsReport> audit_some_heads(FolderReader& reader, const std::vector<HeadFile>& heads,
+                                         const VisitHead& visit, const Progress& progress);
 
 }  // namespace anel::signing

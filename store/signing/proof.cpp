@@ -104,7 +104,8 @@ ReadResult<Proof> Prover::finish() {
 // the old size is a power of two, the first hash is omitted, because it equals the old root.
 
 bool ConsistencyProof::holds_for(const Head& old) const {
-    if (old.origin != head.origin || old.size != old_size || old_size > head.size) return false;
+    const Lineage lineage{restores, head.origin};
+    if (!lineage.keeps(old) || !lineage.keeps(head) || old.size != old_size || old_size > head.size) return false;
     if (old_size == head.size) return path.empty() && old.root == head.root;
     auto siblings = path;
     if (std::has_single_bit(old_size)) siblings.insert(siblings.begin(), old.root);
@@ -126,7 +127,9 @@ bool ConsistencyProof::holds_for(const Head& old) const {
 }
 
 std::string ConsistencyProof::text() const {
-    return std::format("old {}\n{}\n{}", old_size, hash_lines(path), head.note);
+    std::string notes;
+    for (const auto& restore : restores) notes += restore.note + '\n';
+    return std::format("{}old {}\n{}\n{}", notes, old_size, hash_lines(path), head.note);
 }
 
 ConsistencyProof consistency_before(const Proof& first_new) {
@@ -148,6 +151,12 @@ ConsistencyProof consistency_before(const Proof& first_new) {
 Result<ConsistencyProof> open_consistency(std::string_view text, const Head& old, const PublicKey& key) {
     auto rest = text;
     ConsistencyProof proof;
+    while (rest.starts_with(restore_note_start)) {
+        // One empty line precedes the signatures, and the next one follows them.
+        const auto end = std::min(rest.find("\n\n", rest.find("\n\n") + 1), rest.size() - 1) + 1;
+        proof.restores.push_back(ANEL_TRY(open_restore(rest.substr(0, end), &key)));
+        rest.remove_prefix(std::min(end + 1, rest.size()));
+    }
     take_until(' ', rest);
     proof.old_size = parse_number(take_until('\n', rest)).value_or(0);
     proof.path = take_hash_lines(rest).value_or(std::vector<Hash>{});

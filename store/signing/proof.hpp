@@ -65,6 +65,7 @@ struct ConsistencyProof {
     std::uint64_t old_size = 0;  ///< the size of the older tree
     std::vector<Hash> path;      ///< empty if `old_size` is 0 or equals the size of `head`
     Head head;
+    std::vector<RestoreNote> restores{};  ///< these precede the request, if the two heads are of different trees
 
     /// Whether the proof shows that `head` extends `old`.
     [[nodiscard]] bool holds_for(const Head& old) const;

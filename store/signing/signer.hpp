@@ -13,7 +13,7 @@
 #include <filesystem>
 #include <optional>
 
-#include "store/signing/heads_folder.hpp"
+#include "store/signing/restored.hpp"
 
 namespace anel::signing {
 
@@ -31,6 +31,11 @@ struct SignerState {
     std::uint64_t range_bytes = 0;  ///< bytes of text since the last permanent head
 };
 
+/// Returns nullopt if the heads folder has no state. Fails with `bad_configuration` if that is unreadable, with `malformed`
+/// if it is damaged or was not signed by `key`, or with `unsupported`.
+/// @param key  if null, the signature is not checked
+Result<std::optional<SignerState>> read_signer_state(const std::filesystem::path& folder, const PublicKey* key);
+
 class Signer {
 public:
     /// Locks an existing folder and resumes from its newest head, if any. Fails with `bad_configuration` if another
@@ -39,7 +44,12 @@ public:
     /// Also fails like sign().
     static Result<Signer> open(const std::filesystem::path& folder, SigningKey key);
 
-    /// Whether the tree has no messages yet. Call begin() if and only if this is true.
+    /// Acts on a `.restored` for this ledger, if there is one. Call it whenever the ledger may have changed. If signed
+    /// messages were lost, it begins a new tree with the heads that still hold, and returns the note that says so.
+    /// Fails like open() or read_restored().
+    Result<std::optional<RestoreNote>> follow_restore(LedgerId ledger);
+
+    /// Whether the tree has no messages yet. Call begin() if this is true, unless follow_restore() has begun a tree.
     [[nodiscard]] bool is_empty() const { return state_.tree.size() == 0; }
     void begin(LedgerId ledger, Sequence first);
     /// Switches to `ledger` if `anel repair --adopt` derived it from the current ledger, and does nothing otherwise.
@@ -62,7 +72,11 @@ private:
     Signer(std::filesystem::path folder, Folder locked, SigningKey key)
         : folder_{std::move(folder)}, locked_{std::move(locked)}, key_{std::move(key)} {}
     Result<void> load();
+    Result<void> check_no_later_head() const;
     Result<void> end_range();
+    Result<RestoreNote> begin_anew(const Restored& restored, const Origin& from);
+    Result<void> put_heads_away(const RestoreNote& restore) const;
+    Result<void> save();
 
     std::filesystem::path folder_;
     Folder locked_;
@@ -71,6 +85,7 @@ private:
     Cursor signed_cursor_;
     std::optional<Head> newest_;
     bool has_ended_range_ = false;
+    bool is_after_restore_ = false;  ///< `.restored` stays until the new tree has a state
 };
 
 }  // namespace anel::signing

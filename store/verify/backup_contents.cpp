@@ -169,6 +169,16 @@ Result<void> write_contents(const Folders& backup, const Folder& text, BackupCon
     return Marker{backup.anel, backup_contents_name}.put(with_checksum(list));
 }
 
+Result<void> mark_as_backup(const Folders& folders) {
+    return Marker{folders.anel, backup_contents_name}.put(with_checksum(non_replica_line));
+}
+
+Result<std::set<std::string>> unverified_side_files(const Folders& folders) {
+    const auto contents = ANEL_TRY(read_contents(folders));
+    if (!contents || !contents->is_listed()) return std::set<std::string>{};
+    return mismatches(*contents, ANEL_TRY(list_side_files(folders)));
+}
+
 Result<void> migrate_contents(const Folders& backup) {
     const auto text = ANEL_TRY(text_of_file(backup.anel, backup_contents_name)).value_or("");
     auto list = text.substr(0, text.rfind("crc "));

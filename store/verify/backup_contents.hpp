@@ -8,6 +8,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string_view>
 
 #include "store/read/reader_names.hpp"
@@ -42,6 +43,13 @@ struct BackupContents {
 /// `anel backup --update` creates it.
 inline constexpr const char* verified_marker = "verified";
 
+// The times of a backup's last clean check and audit. They are beside its `.anel`, which every update replaces.
+inline constexpr const char* last_check_name = ".last-check";
+inline constexpr const char* last_audit_name = ".last-audit";
+[[nodiscard]] inline bool is_time_of_check(std::string_view name) {
+    return name == last_check_name || name == last_audit_name;
+}
+
 /// The start of a named reader's path in `side_files`.
 inline constexpr std::string_view readers_prefix = "readers/";
 /// Reads the keys, settings and named readers of a backup or data folder.
@@ -55,6 +63,11 @@ Result<std::optional<BackupContents>> read_contents(const Folders& backup);
 /// `backup` and for the rotated files in the directory `text`.
 /// Also fails with `disk_full` or `sync_failed`, or with `ledger_damaged` if the manifest is damaged.
 Result<void> write_contents(const Folders& backup, const Folder& text, BackupContents contents);
+
+/// Marks a stopped data folder as a backup that has no list of contents. Fails like write_contents().
+Result<void> mark_as_backup(const Folders& folders);
+/// Returns the paths of the side files that differ from a backup's list. Fails like read_contents() or list_side_files().
+Result<std::set<std::string>> unverified_side_files(const Folders& folders);
 
 /// Rewrites the marker of a backup of format 8. Version 1.1 wrote no list, and 1.2 did not list the named readers. Does
 /// nothing if the folder is not a backup, or if the list is damaged.

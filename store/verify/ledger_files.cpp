@@ -7,19 +7,20 @@
 #include "store/read/copy_list.hpp"
 #include "store/read/erased_list.hpp"
 #include "store/read/reader_names.hpp"
+#include "store/retention/backup_failures.hpp"
 #include "store/verify/backup_contents.hpp"
 
 namespace anel {
 namespace {
 
-/// Preserves the times of the last backup and upload, so that their alerts still fire after a restore or adoption. The
-/// operator needs that reminder, because the new ledger requires a new backup.
+/// Preserves the times of the last backup, audit and upload, so that their alerts still fire after a restore or adoption.
 Result<void> copy_backup_time(const Folders& from, const Folders& to) {
     auto time = read_backup_time(from, last_backup_file);
-    const auto uploaded = read_backup_time(from, last_upload_file);
     if (const auto updated = from.anel.times_of(verified_marker))
         time = std::chrono::sys_seconds{std::chrono::seconds{updated->modified_ns / 1'000'000'000}};
-    if (uploaded) ANEL_TRY(write_backup_time(to, last_upload_file, *uploaded));
+    for (const auto* name : {last_upload_file, last_audit_file}) {
+        if (const auto other = read_backup_time(from, name)) ANEL_TRY(write_backup_time(to, name, *other));
+    }
     return time ? write_backup_time(to, last_backup_file, *time) : Result<void>{};
 }
 
@@ -44,8 +45,9 @@ Result<void> copy_side_files(const DataFolder& from, const DataFolder& to, CopyP
     // Omit named readers from a replica's backup. It will be restored on another machine, where their cursors would
     // never advance.
     if (purpose != CopyPurpose::backup || !from.is_replicated()) {
-        ANEL_TRY(copy_readers(from, to, end, purpose == CopyPurpose::take_over));
+        ANEL_TRY(copy_readers(from, to, end, purpose != CopyPurpose::backup));
     }
+    if (purpose != CopyPurpose::backup) ANEL_TRY(copy_backup_failures(from, to));
     if (purpose == CopyPurpose::adoption) return distrust_unverified(from, to, end);
     return purpose == CopyPurpose::take_over ? to.join_log(ANEL_TRY(from.role())) : Result<void>{};
 }

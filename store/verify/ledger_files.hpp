@@ -5,11 +5,14 @@
 //     manifest.*, index/, settings    copied                   copied         copied
 //     clients/, server.*, page.token  copied                   copied         copied
 //     last-backup, last-upload        copied                   copied         copied
+//     last-audit, opened              copied                   copied         copied
+//     backup-failures/                -                        copied         copied
 //     erased, erasure-records         copied                   copied         copied
 //     copies, offsite-erased          copied                   copied         copied
 //     source                          written anew             -              -
 //     keys                            copied                   -              copied
 //     readers/                        unless of a replica      copied         copied
+//     holds in readers/               -                        copied         copied
 //     replica, newcomer, founder      -                        -              copied
 //     ledger, journal/, checkpoint/   from the snapshot        recreated      recreated
 //     all others                      -                        -              -

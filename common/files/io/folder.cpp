@@ -221,7 +221,9 @@ Result<void> Folder::rename(const std::string& from, const std::string& name) co
 
 Result<void> Folder::move(const std::string& name, const Folder& to) const {
     const PermissionScope scope{user()};
-    if (::renameat(fd(), name.c_str(), to.fd(), name.c_str()) == 0) return {};
+    const FileCall call{
+        .kind = FileCall::rename, .fd = to.fd(), .folder = fd(), .name = name.c_str(), .from = name.c_str()};
+    if (file_call(call, [&] { return ::renameat(fd(), call.from, to.fd(), call.name); }) == 0) return {};
     const int error = errno;
     return to.cannot(std::format("move {} to", name), error);
 }

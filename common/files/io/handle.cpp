@@ -88,6 +88,11 @@ void Handle::restrict_to(mode_t allowed) const {
     if (const auto found = status(); found && (found->permissions() & ~kept) != 0) ::fchmod(fd(), found->mode & kept);
 }
 
+Result<void> Handle::let_all_read() const {
+    const PermissionScope scope{user()};
+    return ::fchmod(fd(), S_IRUSR | S_IWUSR | S_IRGRP | S_IROTH) == 0 ? Result<void>{} : cannot("chmod", errno);
+}
+
 void Handle::share_with_writers_of(const Handle& folder) const {
     const PermissionScope scope{user()};
     struct stat own{};

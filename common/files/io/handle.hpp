@@ -54,6 +54,8 @@ public:
     /// Removes the permissions of the group and of others that are not in `allowed`. Ignores errors, because FAT and
     /// some other file systems have no modes.
     void restrict_to(mode_t allowed) const;
+    /// Gives a file the mode 0644, whatever the umask. Fails with `io_failed`.
+    Result<void> let_all_read() const;
     /// Grants write access to everyone who can write to `folder`, as far as this user may.
     void share_with_writers_of(const Handle& folder) const;
 

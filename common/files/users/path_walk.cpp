@@ -25,6 +25,8 @@ bool is_other_user(uid_t uid) {
     return uid != 0 && uid != system && uid != ::geteuid();
 }
 
+bool is_shared(const struct stat& file) { return (file.st_mode & (S_IWGRP | S_IWOTH)) != 0; }
+
 bool has_access_list(int file) {
     return ::getxattr(std::format("/proc/self/fd/{}", file).c_str(), "system.posix_acl_access", nullptr, 0) > 0;
 }
@@ -58,7 +60,7 @@ std::optional<uid_t> user_named(const char* name) {
 bool is_writable_by_others(const struct stat& folder) {
     // Treat any group-writable folder as unsafe, even if its group is trusted. With an ACL, the group write bit can
     // mean that some other user has write access.
-    return is_other_user(folder.st_uid) || (folder.st_mode & (S_IWGRP | S_IWOTH)) != 0;
+    return is_other_user(folder.st_uid) || is_shared(folder);
 }
 
 PathWalk::PathWalk(const std::filesystem::path& path) {
@@ -81,6 +83,10 @@ Result<File> PathWalk::open(const std::filesystem::path& name, int flags) const 
 
 bool PathWalk::may_link_owners_read() const { return may_link_owners_pass_ && may_link_owners(S_IROTH); }
 
+bool PathWalk::may_be_changed_by(uid_t user) const {
+    return has_shared_folder_ || std::ranges::contains(owners_, user) || status_.st_uid == user || is_shared(status_);
+}
+
 void PathWalk::walk(const std::filesystem::path& path) {
     for (const auto& name : path) {
         if (error_ != 0) return;
@@ -98,6 +104,9 @@ void PathWalk::step(const std::filesystem::path& name) {
     const bool is_stuck = (status_.st_mode & S_ISVTX) != 0 && error_ == 0 && !is_other_user(status.st_uid) &&
                           !is_other_user(status_.st_uid);
     if (is_writable_by_others(status_) && !is_stuck) is_redirectable_ = true;
+    owners_.push_back(status_.st_uid);
+    if ((status_.st_mode & S_ISVTX) != 0 && error_ == 0) owners_.push_back(status.st_uid);
+    else if (is_shared(status_)) has_shared_folder_ = true;
     if (error_ != 0) return;
     if (!S_ISDIR(status.st_mode) && status.st_nlink > 1) add_link_owner(status_.st_uid);
     if (S_ISLNK(status.st_mode)) follow(next, status, name);

@@ -52,6 +52,8 @@ public:
     [[nodiscard]] bool may_link_owners_read() const;
     /// Whether another user could make the path lead somewhere else.
     [[nodiscard]] bool is_redirectable() const { return is_redirectable_; }
+    /// Whether this user could do so, or could change the file that was reached. Any group is assumed to have the user.
+    [[nodiscard]] bool may_be_changed_by(uid_t user) const;
 
 private:
     void walk(const std::filesystem::path& path);
@@ -69,6 +71,8 @@ private:
     int error_ = 0;
     bool may_link_owners_pass_ = true;
     bool is_redirectable_ = false;
+    std::vector<uid_t> owners_;       ///< of the folders on the way
+    bool has_shared_folder_ = false;  ///< the group of one of them, or anybody, could replace the next entry
 };
 
 }  // namespace anel

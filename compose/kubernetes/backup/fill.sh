@@ -17,7 +17,7 @@ if [ "$ANEL_NODES_EXPECTED" = 1 ]; then
     anel restore /backups/anel /shared_data
 else
     anel migrate /backups/anel /shared_data
+    # A migration closes the backup, so it cannot be updated.
+    mv /backups/anel "/backups/restored-$(date +%Y%m%d-%H%M%S)"
 fi
-# The old backup cannot be updated from the new ledger.
-mv /backups/anel "/backups/restored-$(date +%Y%m%d-%H%M%S)"
 anel backup --update /shared_data /backups/anel

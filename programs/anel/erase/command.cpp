@@ -26,9 +26,11 @@
 #include "programs/anel/support/filter_flags.hpp"
 #include "programs/anel/support/progress_line.hpp"
 #include "programs/anel/support/read_exit_code.hpp"
+#include "programs/anel/support/signer_files.hpp"
 #include "programs/anel/support/time_text.hpp"
 #include "programs/shared/cli/console.hpp"
 #include "ring/ledger/last_backup.hpp"
+#include "store/backup/set_aside.hpp"
 #include "store/erase/backups.hpp"
 #include "store/erase/leftovers.hpp"
 #include "store/erase/rewrite.hpp"
@@ -154,18 +156,31 @@ private:
 
     /// Searches the backups that have not been searched yet. One that the operator has named must be usable.
     ReadResult<void> search_copies() {
+        std::vector<std::string> parents{folder_};  // of what a restore has set aside
         for (const auto& path : flags_.backups) {
             const bool is_mirror = callers_file_status(std::filesystem::path{path} / mirror_state_name).has_value();
             const ListedCopy copy{is_mirror ? CopyKind::mirror : CopyKind::backup, place_of_folder(path)};
             if (!places_.insert(copy.place).second) continue;
             if (is_mirror) mirrors_.push_back(copy);
             else backups_.push_back(ANEL_TRY(search(path)));
+            if (!is_mirror) parents.push_back(path);
             if (flags_.yes && (is_mirror || backups_.back().source == place_)) ANEL_TRY(list_copy(folders_, copy));
         }
         for (const auto& copy : ANEL_TRY(known_copies(folders_))) {
             if (!places_.insert(copy.place).second) continue;
-            if (const auto why = why_gone(copy, bounds_.ledger); why.empty()) search_listed(copy);
-            else name_unreachable(copy, why, "attach it");
+            if (copy.kind == CopyKind::backup) parents.push_back(copy.place);
+            // A backup that a restore has set aside is empty until its next update.
+            const bool is_emptied = copy.kind == CopyKind::backup && !set_aside_in(copy.place).empty() &&
+                                    !callers_file_status(copy.place + "/" + output_name);
+            if (const auto why = why_gone(copy, bounds_.ledger); !why.empty()) name_unreachable(copy, why, "attach it");
+            else if (!is_emptied) search_listed(copy);
+        }
+        for (const auto& path : parents | std::views::transform(set_aside_in) | std::views::join) {
+            if (!places_.insert(place_of_folder(path)).second) continue;
+            if (auto earlier = search(path)) take_listed({CopyKind::backup, path}, std::move(*earlier));
+            else
+                problems_.push_back(std::format("{} may still have the text: {}; delete it, or move it away",
+                                                printable_word(path.string()), earlier.error().text));
         }
         return {};
     }
@@ -179,14 +194,18 @@ private:
         if (copy.kind == CopyKind::mirror) return mirrors_.push_back(copy);
         auto backup = search(copy.place);
         if (!backup) return name_unreachable(copy, backup.error().text, "repair or delete it");
-        if (backup->source == place_) return backups_.push_back(std::move(*backup));
+        take_listed(copy, std::move(*backup));
+    }
+
+    void take_listed(const ListedCopy& copy, SearchedBackup backup) {
+        if (backup.source == place_) return backups_.push_back(std::move(backup));
         foreign_.push_back(copy.place);
-        if (backup->found.empty()) return;
+        if (backup.found.empty()) return;
         problems_.push_back(std::format("{} has {} to erase, but {}; if it is a copy of this log, add --also {}",
-                                        copy.text(), plural(backup->found.count(), "message"),
-                                        backup->source.empty()
+                                        copy.text(), plural(backup.found.count(), "message"),
+                                        backup.source.empty()
                                             ? "does not name its source"
-                                            : "names another source, " + printable_word(backup->source),
+                                            : "names another source, " + printable_word(backup.source),
                                         printable_word(copy.place)));
     }
 
@@ -341,7 +360,7 @@ private:
         }
         ANEL_TRY(search_copies());  // one may have been made meanwhile
         ANEL_TRY(record_for_backups());
-        const auto heads = flags_.heads.empty() ? default_heads(folder_) : flags_.heads;
+        const auto heads = flags_.heads.empty() ? require_heads(folder_).value_or("") : flags_.heads;
         const bool is_proved = ANEL_TRY(prove_records(reader_, heads, flags_.ring.timeout_s));
         const auto records = ANEL_TRY(read_stored_records(folders_));
         std::vector<std::string> parts{plural(wanted_here().count(), "message") + " here"};

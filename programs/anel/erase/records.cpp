@@ -12,6 +12,7 @@
 #include "common/files/users/privilege.hpp"
 #include "common/protocol/client_protocol.hpp"
 #include "programs/anel/support/await_head.hpp"
+#include "programs/shared/cli/command.hpp"
 #include "store/read/copy_list.hpp"
 #include "store/read/folder_source.hpp"
 
@@ -111,11 +112,6 @@ bool is_in_log(const StoredRecord& record, const FolderReader& folder) {
     const auto& ledger = folder.identity();
     return record.sequence <=
            (record.ledger == ledger.id ? folder.end() : ledger.left(record.ledger).value_or(Sequence{}));
-}
-
-std::string default_heads(const std::string& folder) {
-    auto heads = place_of_folder(folder) + "-signer/heads";
-    return callers_file_status(heads) && add_target_folder(heads) ? heads : "";
 }
 
 ReadResult<bool> prove_records(FolderReader& folder, const std::string& heads, double timeout_s) {

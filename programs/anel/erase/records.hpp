@@ -21,8 +21,6 @@ ReadResult<void> rotate_for_erasure(const RotateOptions& ring);
 /// Whether the record is a message of this log. That of an erased backup is not, if the log was restored from it.
 [[nodiscard]] bool is_in_log(const StoredRecord& record, const FolderReader& folder);
 
-/// Returns the signer's usual folder of heads, beside the data folder, or an empty string if there is none.
-[[nodiscard]] std::string default_heads(const std::string& folder);
 /// Waits briefly for the signer, and adds a proof to each of the folder's records that lacks one.
 /// @param heads  may be empty
 /// @return whether the newest record has a proof now

@@ -11,16 +11,15 @@
 #include "ring/ledger/output/output_file.hpp"
 #include "store/backup/claim.hpp"
 #include "store/export/export_folder.hpp"
+#include "store/signing/heads_folder.hpp"
 
 namespace anel::command {
-
-inline constexpr const char* excerpt_heads_folder = "heads";
 
 /// Whether the folder has an excerpt or a report. Those go to an auditor, so no other rows may be added to them.
 inline bool is_audit_target(const std::filesystem::path& target) {
     const auto has = [&](const char* name) { return find_file(target / name).has_value(); };
     if (has(report_rows_name) && has(report_proofs_name)) return true;
-    if (!has(excerpt_heads_folder) || has(ledger_folder) || has(output_name)) return false;
+    if (!has(signing::heads_folder_name) || has(ledger_folder) || has(output_name)) return false;
     const auto names = Folder::open_as_caller(target).and_then(&Folder::names).value_or(std::vector<std::string>{});
     return std::ranges::any_of(names, [](const std::string& name) { return rotated_number(name).has_value(); });
 }

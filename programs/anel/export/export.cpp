@@ -24,6 +24,7 @@
 #include "programs/anel/export/audit_target.hpp"
 #include "programs/anel/export/options.hpp"
 #include "programs/anel/support/progress_line.hpp"
+#include "programs/anel/support/signer_files.hpp"
 #include "programs/anel/support/this_machine.hpp"
 #include "programs/shared/cli/console.hpp"
 #include "programs/shared/cli/print_json.hpp"
@@ -364,8 +365,11 @@ int export_rows(const ExportFlags& flags) {
     }
 }
 
-int run_export(const ExportFlags& flags) {
-    if (!flags.heads) return export_rows(flags);
+int run_export(ExportFlags flags) {
+    if (!flags.is_signed && !flags.heads && !flags.since && !flags.until && !flags.csv) return export_rows(flags);
+    const auto heads = flags.heads ? *flags.heads : require_heads(flags.folder);
+    if (!heads) return fail("export", heads.error());
+    flags.heads = *heads;
     return flags.csv || flags.filter.is_given() ? export_report(flags) : export_excerpt(flags);
 }
 
@@ -385,24 +389,28 @@ Command export_command() {
     command.add("--reader", &flags->reader, "Register a named reader in FOLDER, so that retention waits for the export",
                 "NAME");
     command.add("--json", &flags->json, "Print one JSON object per exported file");
+    const std::vector<std::string> of_rows{"--format", "--parse-json", "--follow", "--reader", "--json"};
     command
-        .add("--heads", &flags->heads,
-             "Make an excerpt, or with a filter or --csv a report, that the signed heads in DIR prove", "DIR")
-        .excludes = {"--format", "--parse-json", "--follow", "--reader", "--json"};
-    command.add("--since", &flags->since, "Begin the excerpt or report at this time", "TIME").needs = "--heads";
-    command.add("--until", &flags->until, "End the excerpt or report with this time", "TIME").needs = "--heads";
+        .add("--signed", &flags->is_signed,
+             "Make an excerpt, or with a filter or --csv a report, that signed heads prove")
+        .excludes = of_rows;
+    command.add("--heads", &flags->heads, std::format("The signed heads ({})", default_heads_help), "DIR").excludes =
+        of_rows;
+    command.add("--since", &flags->since, "Begin the excerpt or report at this time", "TIME").excludes = of_rows;
+    command.add("--until", &flags->until, "End the excerpt or report with this time", "TIME").excludes = of_rows;
     add_filter_options(command, flags->filter);
     command
         .add("--csv", &flags->csv,
              "The columns of a report, as for anel read --csv (default: @sequence, @time, @client and the fields of "
              "--where)",
              "FIELDS")
-        .needs = "--heads";
+        .excludes = of_rows;
     command.footer =
         "Each rotated file (output.NNNNNN.txt, or its archive) becomes one file in TARGET, with the same rows as\n"
         "anel read --json. A file appears only once it is complete and durable. Existing files are never changed,\n"
         "so TARGET records the filter and --parse-json, and refuses an export with others.\n"
-        "With --heads, TARGET must be new or empty, and becomes an excerpt: whole files that anel verify, read and "
+        "--heads, --since, --until and --csv imply --signed.\n"
+        "With --signed, TARGET must be new or empty, and becomes an excerpt: whole files that anel verify, read and "
         "prove\n"
         "accept without the ledger. It contains no keys. This requires the jsonl format.\n"
         "With a filter or --csv as well, it becomes a report: rows.csv has the matches of the whole log, and proofs "
@@ -415,8 +423,8 @@ Command export_command() {
         "or TARGET was exported with other options.\n\n"
         "Examples:\n"
         "  anel export shared_data /srv/rows --format csv --follow\n"
-        "  anel export shared_data second-quarter --heads heads --since 2026-04-01 --until 2026-07-01\n"
-        "  anel export shared_data report --heads heads --where actor=u123 --csv @time,type,cents";
+        "  anel export shared_data second-quarter --signed --since 2026-04-01 --until 2026-07-01\n"
+        "  anel export shared_data report --signed --where actor=u123 --csv @time,type,cents";
     return command;
 }
 

@@ -107,23 +107,17 @@ Result<void> copy_output_file(const OutputReader& output, const OutputFile& file
     return copy_bytes(read, output.end_of(file.number) - file.base, {}, to.data, name, permissions);
 }
 
-Result<void> copy_heads(const std::vector<signing::HeadFile>& heads, const Folders& to) {
-    const auto top = ANEL_TRY(make_folder(to, to.data, excerpt_heads_folder));
-    const auto write = [&](const Folder& folder, const std::filesystem::path& path, const std::string& text) {
-        const auto name = path.filename().string();
-        return create_file(folder, name, {.kind = "head", .sweeps = false}, {as_bytes(text)});
-    };
+/// The notes of restores let an auditor use the heads of earlier trees.
+Result<void> copy_chosen_heads(const std::filesystem::path& from, const std::vector<signing::HeadFile>& heads,
+                               const Folders& to) {
+    const auto top = ANEL_TRY(make_folder(to, to.data, signing::heads_folder_name));
+    for (const auto& restore : ANEL_TRY(signing::read_restores(from, nullptr)))
+        ANEL_TRY(signing::write_restore(top, restore));
     for (const auto& [path, head] : heads) {
-        if (!signing::is_signers_own(path)) {
-            ANEL_TRY(write(top, path, head.note));
-            continue;
-        }
-        const auto month = ANEL_TRY(make_folder(to, top, path.parent_path().filename()));
-        ANEL_TRY(write(month, path, head.note));
-        if (const auto tree = signing::read_tree(path, head)) {
-            ANEL_TRY(write(month, std::filesystem::path{path}.replace_extension(signing::frontier_extension),
-                           signing::hash_lines(tree->frontier())));
-        }
+        if (signing::is_signers_own(path))
+            ANEL_TRY(
+                signing::write_permanent(top, path.parent_path().filename(), head, signing::read_tree(path, head)));
+        else ANEL_TRY(replace_file(top, signing::newest_head_name, head.note));
     }
     return {};
 }
@@ -138,10 +132,11 @@ Result<signing::ExcerptReport> make_excerpt(const ExcerptRequest& request, const
         progress.show("copying", done++, covering.files.size());
         ANEL_TRY(copy_output_file(output, file, target));
     }
-    ANEL_TRY(copy_heads(heads, target));
+    ANEL_TRY(copy_chosen_heads(request.heads, heads, target));
     const auto excerpt = ANEL_TRY(open_excerpt(request.target));
     if (!excerpt) return failure(ErrorCode::io_failed, request.target.string() + " was changed during the export");
-    return signing::audit_excerpt(*excerpt, request.target / excerpt_heads_folder, nullptr, progress.callback(), true);
+    return signing::audit_excerpt(*excerpt, request.target / signing::heads_folder_name, nullptr, progress.callback(),
+                                  true);
 }
 
 int copy_and_audit(const ExcerptRequest& request) {
@@ -162,7 +157,7 @@ int copy_and_audit(const ExcerptRequest& request) {
     const auto& unrecorded = report->heads.unrecorded;
     if (!unrecorded.empty()) std::print("erased, with no record in this excerpt: {}\n", unrecorded.text());
     std::print("To audit: anel verify {} --heads {} {}--public-key KEY\n", request.target.string(),
-               (request.target / excerpt_heads_folder).string(), unrecorded.empty() ? "" : "--allow-erased ");
+               (request.target / signing::heads_folder_name).string(), unrecorded.empty() ? "" : "--allow-erased ");
     for (const auto& line : covering->lacking) fail("export", line, exit_incomplete);
     return covering->lacking.empty() ? exit_success : exit_incomplete;
 }

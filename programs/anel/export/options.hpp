@@ -19,6 +19,7 @@ struct ExportFlags {
     std::optional<std::string> until;
     std::optional<std::string> csv;
     FilterFlags filter;
+    bool is_signed = false;
     bool follow = false;
     bool json = false;
     bool parse_json = false;

@@ -26,6 +26,7 @@
 #include "programs/shared/cli/print_json.hpp"
 #include "programs/shared/settings/own_address.hpp"
 #include "ring/ledger/register_files.hpp"
+#include "store/backup/set_aside.hpp"
 #include "store/keys/shared_key_files.hpp"
 
 namespace anel::command {
@@ -249,6 +250,15 @@ std::string warnings_of(const std::vector<NodeAnswer>& answers, const std::strin
     return lines;
 }
 
+/// Nothing expires these folders, so the operator must not forget them.
+std::string set_aside_lines(const StatusOptions& options, const ChosenRing& ring) {
+    std::string lines;
+    for (const auto& path : ring.is_listed ? std::vector<std::filesystem::path>{} : set_aside_in(options.data()))
+        lines +=
+            std::format("set aside by a restore: {}; delete it once you no longer need it\n", printable(path.string()));
+    return lines;
+}
+
 /// Implements --healthy. Without --nodes, we only query the nodes that are running, so we must also check that the ring
 /// has the expected number of members.
 bool all_serve(const ChosenRing& ring, const std::vector<NodeAnswer>& answers) {
@@ -273,7 +283,8 @@ int run(const StatusOptions& options) {
     if (options.json) print_json(answers_as_json(answers, health));
     else
         std::print("{}\n{}ring: {}\n", join(table_of(answers), "\n"),
-                   two_rings_of(answers) + warnings_of(answers, options.data()), name_of(health));
+                   set_aside_lines(options, *ring) + two_rings_of(answers) + warnings_of(answers, options.data()),
+                   name_of(health));
     return options.healthy && all_serve(*ring, answers) ? exit_success : exit_code_of(health);
 }
 

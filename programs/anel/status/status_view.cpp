@@ -9,6 +9,7 @@
 #include "common/text/plural.hpp"
 #include "ring/core/ledger.hpp"
 #include "ring/core/version.hpp"
+#include "store/read/reader_names.hpp"
 
 namespace anel::command {
 
@@ -228,6 +229,43 @@ static std::vector<std::string> reader_lines(const std::vector<NodeAnswer>& answ
     return lines;
 }
 
+/// Anyone who can write to the data folder can forge these lines, so they are no evidence.
+static std::vector<std::string> protection_lines(const std::vector<NodeAnswer>& answers) {
+    std::vector<const ReportedStatus*> nodes;
+    for (const auto& answer : answers) {
+        if (answer.status) nodes.push_back(&*answer.status);
+    }
+    if (nodes.empty()) return {};
+    const auto is_recent = [&](SecondsField age) { return smallest_of(answers, age).value_or(INT64_MAX) < 8 * 86'400; };
+    bool has_hold = false;
+    bool has_signer = false;
+    for (const auto* node : nodes) {
+        for (const auto& reader : node->readers) {
+            has_hold = has_hold || reader.backup;
+            // A node warns of a signer that stays behind.
+            has_signer = has_signer || (reader.name.starts_with(signer_name_prefix) &&
+                                        (reader.behind == 0 || node->warnings.empty()));
+        }
+    }
+    const bool has_backup = has_hold && is_recent(&ReportedStatus::backup_age_seconds);
+    std::vector<std::string> present;
+    std::vector<std::string> missing;
+    const auto add = [&](const std::string& what, bool has) {
+        has ? present.push_back(what) : missing.push_back("no " + what);
+    };
+    add("client keys", std::ranges::all_of(nodes, &ReportedStatus::keys_needed));
+    add("backup", has_backup);
+    add("signer", has_signer);
+    const bool needs_setup = !missing.empty();
+    add("weekly audit", has_backup && is_recent(&ReportedStatus::audit_age_seconds));
+    add("off-site copy", has_backup && is_recent(&ReportedStatus::upload_age_seconds));
+    std::vector<std::string> lines;
+    if (!present.empty()) lines.push_back("protected: " + join(present, ", "));
+    if (!missing.empty())
+        lines.push_back("not protected: " + join(missing, ", ") + (needs_setup ? "; see anel setup --help" : ""));
+    return lines;
+}
+
 std::set<std::string> risks_of(const std::vector<NodeAnswer>& answers) {
     std::set<std::string> warnings;
     for (const auto& answer : answers) {
@@ -263,13 +301,15 @@ std::vector<std::string> table_of(const std::vector<NodeAnswer>& answers) {
     if (const auto versions = versions_of(answers); !versions.empty()) lines.push_back("versions: " + versions);
     if (auto line = mode_line(answers); !line.empty()) lines.push_back(std::move(line));
     for (auto& line : settings_lines(answers)) lines.push_back(std::move(line));
-    for (const auto& [what, age] :
-         {std::pair{"backup", &ReportedStatus::backup_age_seconds}, {"upload", &ReportedStatus::upload_age_seconds}}) {
+    for (const auto& [what, age] : {std::pair{"backup", &ReportedStatus::backup_age_seconds},
+                                    {"clean audit", &ReportedStatus::audit_age_seconds},
+                                    {"upload", &ReportedStatus::upload_age_seconds}}) {
         if (auto line = age_line(answers, what, age); !line.empty()) lines.push_back(std::move(line));
     }
     if (const auto window = smallest_of(answers, &ReportedStatus::idempotency_window_seconds))
         lines.push_back("idempotency keys: those of the last " + rounded_age(*window) + " are remembered");
     for (auto& line : reader_lines(answers)) lines.push_back(std::move(line));
+    lines.append_range(protection_lines(answers));
     for (auto& line : warning_lines(answers)) lines.push_back(std::move(line));
     return lines;
 }

@@ -20,6 +20,7 @@
 #include "ring/ledger/key_announcement.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 #include "ring/ledger/output/output_file.hpp"
+#include "store/verify/backup_contents.hpp"
 
 namespace anel::command {
 namespace {
@@ -43,7 +44,11 @@ bool may_have_log(const fs::path& folder) {
     return folder != "." && callers_file_status(folder).value_or(FileStatus{}).link_count != 2;
 }
 
-/// Adds the NAME=VALUE lines from a systemd environment file.
+/// Returns the variables shared by all nodes of the Debian package. Keep this in sync with aneld@.service.
+Variables package_variables() { return with_file({{"ANEL_DATA", "/var/lib/anel"}}, package_settings); }
+
+}  // namespace
+
 Variables with_file(Variables variables, const fs::path& path) {
     std::istringstream file{read_callers_file(path).value_or("")};
     for (std::string line; std::getline(file, line);) {
@@ -58,11 +63,6 @@ Variables with_file(Variables variables, const fs::path& path) {
     }
     return variables;
 }
-
-/// Returns the variables shared by all nodes of the Debian package. Keep this in sync with aneld@.service.
-Variables package_variables() { return with_file({{"ANEL_DATA", "/var/lib/anel"}}, package_settings); }
-
-}  // namespace
 
 std::string default_data_folder() {
     if (auto folder = variable("ANEL_DATA"); !folder.empty()) return folder;
@@ -144,8 +144,8 @@ std::string as_seen_from_here(const std::string& address) {
 
 bool is_name_of_ring(std::string_view name) {
     return name == output_name || rotated_number(name) || name == ledger_folder || name == unfinished_ledger ||
-           name == discarded_folder || name == mirror_state_name || name.starts_with(old_ledger_prefix) ||
-           name.starts_with(one_time_key_prefix);
+           name == discarded_folder || name == mirror_state_name || name == healed_name || is_time_of_check(name) ||
+           name.starts_with(old_ledger_prefix) || name.starts_with(one_time_key_prefix);
 }
 
 void add_folder_argument(Command& command, std::string& folder) {

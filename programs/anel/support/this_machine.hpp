@@ -40,6 +40,9 @@ void print_notice(const char* command, const std::filesystem::path& folder, Inte
 /// Like package_nodes(), but only for nodes that use this folder.
 [[nodiscard]] std::vector<Variables> package_nodes_of(const std::filesystem::path& folder);
 
+/// Adds the NAME=VALUE lines from a systemd environment file, if it exists.
+[[nodiscard]] Variables with_file(Variables variables, const std::filesystem::path& path);
+
 /// Returns the path of the package's per-node settings file.
 [[nodiscard]] std::string package_file_of(std::string_view id);
 

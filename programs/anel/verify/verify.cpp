@@ -9,6 +9,7 @@
 #include "programs/anel/commands.hpp"
 #include "programs/anel/support/progress_line.hpp"
 #include "programs/anel/support/report_json.hpp"
+#include "programs/anel/support/signer_files.hpp"
 #include "programs/anel/support/this_machine.hpp"
 #include "programs/anel/verify/verify.hpp"
 #include "programs/shared/cli/console.hpp"
@@ -56,26 +57,21 @@ void check_erasures(const Folders& folders, VerifyReport& report) {
     if (report.findings.back().is_fault) report.difference = report.findings.back().line();
 }
 
-int verify_checksums(const VerifyFlags& flags) {
-    if (is_report(flags.folder))
-        return fail("verify", std::format("{} is a report; to check it, specify --public-key", flags.folder),
-                    exit_usage);
+}  // namespace
+
+int verify_checksums(const VerifyFlags& flags, const std::string& why_not_audited) {
     const auto target = open_verify_target(flags);
     if (!target) return fail("verify", target.error());
     if (target->excerpt) {
-        return fail(
-            "verify",
-            std::format(
-                "there is no ledger in {}, only exported files; to check them, specify --heads and --public-key",
-                flags.folder),
-            exit_usage);
+        return fail("verify",
+                    std::format("there is no ledger in {}, only exported files, so only an audit can check them: {}",
+                                flags.folder, why_not_audited),
+                    exit_usage);
     }
     auto report = verify_with_settings(target->folder, flags.journal ? VerifyScope::journal : VerifyScope::checksums);
     if (!report) return fail("verify", report.error().message(), exit_usage);
-    return print_verdict(flags, target->folder, std::move(*report), std::nullopt);
+    return print_verdict(flags, target->folder, std::move(*report), std::nullopt, why_not_audited);
 }
-
-}  // namespace
 
 Result<VerifyTarget> open_verify_target(const VerifyFlags& flags) {
     const auto folder = flags.folder.empty() ? default_data_folder() : flags.folder;
@@ -138,7 +134,7 @@ bool is_report(const std::filesystem::path& folder) {
 }
 
 int print_verdict(const VerifyFlags& flags, const std::string& folder, VerifyReport report,
-                  const std::optional<AuditOutcome>& audit) {
+                  const std::optional<AuditOutcome>& audit, const std::string& why_not_audited) {
     const bool differs_from_heads = audit && audit->difference;
     const bool is_evidence = audit && (report.difference || differs_from_heads);
     report.add_accepted_loss(report.is_backup ? "DATA_FOLDER" : folder);
@@ -148,12 +144,13 @@ int print_verdict(const VerifyFlags& flags, const std::string& folder, VerifyRep
     if (flags.json) {
         auto json = report_as_json(report);
         if (audit) json["heads"] = audit->heads;
+        else json["not_audited"] = why_not_audited;
         print_json(json);
     } else if (!flags.quiet) {
         auto lines = describe(report);
         if (audit && !audit->verdict_label.empty())
             lines.back() = std::format("{}: {}", audit->verdict_label, *report.difference);
-        auto more = audit ? audit->lines : std::vector<std::string>{};
+        auto more = audit ? audit->lines : std::vector{"not audited: " + printable(why_not_audited)};
         const std::string keep = "keep this folder unchanged as evidence; work on a copy";
         if (is_evidence) more.push_back(keep);
         else if (report.is_backup && report.difference) more.push_back("if you suspect tampering, " + keep);
@@ -166,8 +163,10 @@ int print_verdict(const VerifyFlags& flags, const std::string& folder, VerifyRep
 
 Command verify_command() {
     auto flags = std::make_shared<VerifyFlags>();
-    Command command{"verify", "Check the output against the ledger",
-                    [flags] { return flags->public_key ? verify_signed(*flags) : verify_checksums(*flags); }};
+    Command command{"verify", "Check the output against the ledger and the signed heads", [flags] {
+                        return flags->journal ? verify_checksums(*flags, "--journal checks no signatures")
+                                              : verify_signed(*flags);
+                    }};
     add_folder_argument(command, flags->folder);
     command.add("--journal", &flags->journal, "Check only the output that the journal still covers");
     command.add("--quiet", &flags->quiet, "Print only differences");
@@ -175,26 +174,25 @@ Command verify_command() {
     const std::function<void(const std::string&)> take_key = [flags](const std::string& key) {
         flags->public_key = key;
     };
-    command.add("--public-key", take_key, "The signer's public key, or a file that contains it", "KEY|FILE");
-    auto& heads =
-        command.add("--heads", &flags->heads, "Also check the messages against the signed heads in DIR", "DIR");
-    heads.needs = "--public-key";
-    heads.excludes = {"--journal"};
+    command
+        .add("--public-key", take_key,
+             "The signer's public key, or a file that contains it (default: that of this machine's signer)", "KEY|FILE")
+        .excludes = {"--journal"};
+    command.add("--heads", &flags->heads, std::format("The signed heads ({})", default_heads_help), "DIR").excludes = {
+        "--journal"};
     command
         .add("--allow-erased", &flags->allows_erased,
              "Accept erased messages without a signed record, as in an excerpt that ends before it")
-        .needs = "--heads";
+        .excludes = {"--journal", "--proof"};
     auto& proof =
         command.add("--proof", &flags->proof, "Check only this proof from anel prove, and print its message", "FILE");
-    proof.needs = "--public-key";
     proof.excludes = {"folder", "--journal", "--heads"};
     command.add("--from", &flags->from, "The older head, for a proof from anel prove --from", "HEAD").needs = "--proof";
     command.footer =
         "Read-only, so it is safe while the ring runs. Checksums detect corruption; only signed heads detect "
         "tampering.\n"
-        "With --heads, the folder can also be an excerpt: rotated files without a ledger, as anel export --heads "
-        "copies them.\n"
-        "A report from anel export needs only --public-key.\n"
+        "If it finds no heads or no public key, it says \"not audited\". It never takes the key from FOLDER.\n"
+        "FOLDER can also be an excerpt or a report from anel export --signed.\n"
         "Exit codes: 0 everything matches, 1 differences found or the check is incomplete, 2 nothing to verify.\n\n"
         "Examples:\n"
         "  anel verify shared_data\n"

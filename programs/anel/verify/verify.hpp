@@ -26,6 +26,7 @@ struct VerifyFlags {
     bool journal = false;
     bool quiet = false;
     bool json = false;
+    std::string key_notice{};  ///< names the public key, if the command has chosen it
 };
 
 // The files of a report (docs/reference/audit.md).
@@ -55,9 +56,12 @@ struct AuditOutcome {
 };
 /// Prints the report in the form that the flags ask for, and returns the exit code.
 [[nodiscard]] int print_verdict(const VerifyFlags& flags, const std::string& folder, VerifyReport report,
-                                const std::optional<AuditOutcome>& audit);
+                                const std::optional<AuditOutcome>& audit, const std::string& why_not_audited = {});
 
-/// `anel verify --public-key`: audits a folder or an excerpt, or checks a proof or a report.
-[[nodiscard]] int verify_signed(const VerifyFlags& flags);
+/// @param why_not_audited  is printed before the verdict
+[[nodiscard]] int verify_checksums(const VerifyFlags& flags, const std::string& why_not_audited);
+/// Audits a folder or an excerpt, or checks a proof or a report. If no option asks for that, and the heads or the public
+/// key cannot be found, it calls verify_checksums() instead.
+[[nodiscard]] int verify_signed(VerifyFlags flags);
 
 }  // namespace anel::command

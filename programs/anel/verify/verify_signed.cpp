@@ -8,6 +8,8 @@
 #include "common/protocol/limits.hpp"
 #include "programs/anel/support/progress_line.hpp"
 #include "programs/anel/support/report_json.hpp"
+#include "programs/anel/support/signer_files.hpp"
+#include "programs/anel/support/this_machine.hpp"
 #include "programs/anel/verify/report.hpp"
 #include "programs/anel/verify/verify.hpp"
 #include "programs/shared/cli/console.hpp"
@@ -48,19 +50,34 @@ Result<signing::PublicKey> public_key_from(const std::string& given) {
                     text ? "the file has no public key" : "it is neither a key nor a readable file"));
 }
 
+nlohmann::json restores_as_json(const std::vector<signing::RestoreNote>& restores) {
+    auto all = nlohmann::json::array();
+    for (const auto& restore : restores) {
+        all.push_back(
+            {{"time", restore.time},
+             {"earlier_origin", restore.from.text()},
+             {"pinned_sequence", restore.pinned.value},
+             {"restored_sequence", restore.end.value},
+             {"signed_sequence", restore.withdrawn.value != 0 ? nlohmann::json(restore.withdrawn.value) : nullptr}});
+    }
+    return all;
+}
+
 nlohmann::json heads_as_json(const signing::HeadsReport& report) {
     const auto& newest = report.newest;
     auto erasures = nlohmann::json::array();
     for (const auto& [sequences, record] : report.erasures)
         erasures.push_back({{"sequences", sequences.list()}, {"record", record.value}});
     return {{"count", report.heads},
-            {"origin", json_of(newest ? std::optional{newest->origin.text()} : std::nullopt)},
+            {"origin", json_of(newest ? std::optional{report.lineage->newest().text()} : std::nullopt)},
             {"last_sequence", json_of(newest ? std::optional{newest->last().value} : std::nullopt)},
             {"vouched", ranges_as_json(report.vouched)},
             {"unvouched", ranges_as_json(report.unvouched)},
             {"differing", ranges_as_json(report.differing)},
             {"erased", erasures},
             {"erased_without_record", report.unrecorded.list()},
+            {"restores", report.lineage ? restores_as_json(report.lineage->restores()) : nlohmann::json::array()},
+            {"withdrawn", report.withdrawn},
             {"refused", report.refused},
             {"unchecked", report.unchecked},
             {"strays", report.strays},
@@ -76,7 +93,7 @@ int verify_proof(const std::string& file, const signing::PublicKey& key, ProofOu
     constexpr std::size_t proof_bytes_max = 8 * limits::message_bytes_max + small_file_bytes_max;
     const auto text = signing::read_whole(file, proof_bytes_max);
     if (!text) return fail("verify", "--proof " + text.error().message(), exit_usage);
-    if (text->starts_with("old ")) {
+    if (text->starts_with("old ") || text->starts_with(signing::restore_note_start)) {
         return fail("verify", std::format("{} is a consistency proof; specify the older head with --from", file),
                     exit_usage);
     }
@@ -113,10 +130,12 @@ int verify_consistency(const std::string& file, const std::string& old_head, con
                     {"origin", old->origin.text()},
                     {"old_last_sequence", old->last().value},
                     {"last_sequence", proof->head.last().value},
+                    {"restores", restores_as_json(proof->restores)},
                     {"head", proof->head.note}});
     } else if (output == ProofOutput::text) {
+        for (const auto& restore : proof->restores) std::print("withdrawn: {}\n", restore.summary());
         std::print("proved: the head that ends with sequence {} continues the one that ends with {}, in the tree {}\n",
-                   proof->head.last().value, old->last().value, old->origin.text());
+                   proof->head.last().value, old->last().value, proof->head.origin.text());
     }
     return exit_success;
 }
@@ -152,9 +171,10 @@ int verify_excerpt(const VerifyFlags& flags, const Excerpt& excerpt, const signi
         print_json(json);
     } else if (!flags.quiet) {
         std::print("excerpt: {}\n", report->contents());
+        if (!flags.key_notice.empty()) std::print("{}\n", flags.key_notice);
         for (const auto& line : signing::describe(report->heads)) std::print("{}\n", line);
-        const auto* label = report->heads.is_inconclusive() ? signing::inconclusive_label : "DIFFERS";
-        if (difference) std::print("{}: {}\n", label, *difference);
+        const auto label = report->heads.label();
+        if (difference) std::print("{}: {}\n", label.empty() ? "DIFFERS" : label, *difference);
         else
             std::print("clean: this excerpt proves {}, with none missing\n",
                        sequences_text(report->first, report->last));
@@ -175,13 +195,13 @@ int audit_folder(const VerifyFlags& flags, const std::string& folder, const sign
     }
     if (!report) return fail("verify", report.error().message(), exit_usage);
     auto lines = excuse_missing_secrets(*report);
+    if (!flags.key_notice.empty()) lines.push_back(flags.key_notice);
     auto heads = signing::audit_heads(folder, flags.heads, key, ProgressLine{"verify"}.callback());
     if (!heads) return fail("verify", "--heads " + heads.error().message(), exit_usage);
     heads->allows_unrecorded = flags.allows_erased;
     std::ranges::move(signing::describe(*heads), std::back_inserter(lines));
-    const bool is_inconclusive = heads->is_inconclusive() && (is_lost || !report->difference);
     const AuditOutcome audit{.difference = heads->difference(),
-                             .verdict_label = is_inconclusive ? signing::inconclusive_label : "",
+                             .verdict_label = is_lost || !report->difference ? heads->label() : "",
                              .lines = std::move(lines),
                              .heads = heads_as_json(*heads)};
     return print_verdict(flags, folder, std::move(*report), audit);
@@ -189,18 +209,34 @@ int audit_folder(const VerifyFlags& flags, const std::string& folder, const sign
 
 }  // namespace
 
-int verify_signed(const VerifyFlags& flags) {
-    const auto key = public_key_from(*flags.public_key);
+int verify_signed(VerifyFlags flags) {
+    const auto folder = flags.folder.empty() ? default_data_folder() : flags.folder;
+    const bool needs_heads = flags.proof.empty() && !is_report(flags.folder);
+    const bool is_asked_for = flags.public_key || !flags.heads.empty() || !needs_heads || flags.allows_erased;
+    const auto give_up = [&](const Error& why) {
+        return is_asked_for ? fail("verify", why) : verify_checksums(flags, why.message());
+    };
+    if (needs_heads && flags.heads.empty()) {
+        const auto heads = require_heads(folder);
+        if (!heads) return give_up(heads.error());
+        if (!is_asked_for && signing::list_heads(*heads).transform(&std::vector<std::filesystem::path>::empty) == true)
+            return verify_checksums(flags, *heads + " has no signed heads yet");
+        flags.heads = *heads;
+    }
+    const auto found = flags.public_key ? FoundKey{} : find_public_key(folder);
+    if (!found) return give_up(found.error());
+    const auto key = public_key_from(flags.public_key.value_or(found->text));
     if (!key) return fail("verify", key.error());
+    if (!flags.public_key)
+        flags.key_notice = std::format("public key: {}, from {}", found->text, printable(found->file));
+
     if (is_report(flags.folder)) return verify_report(flags, *key);
-    if (!flags.heads.empty()) {
+    if (needs_heads) {
         const auto target = open_verify_target(flags);
         if (!target) return fail("verify", target.error());
         return target->excerpt ? verify_excerpt(flags, *target->excerpt, *key)
                                : audit_folder(flags, target->folder, *key);
     }
-    if (flags.proof.empty())
-        return fail("verify", "--public-key needs --heads or --proof, or the folder of a report", exit_usage);
     const auto output = flags.json ? ProofOutput::json : flags.quiet ? ProofOutput::nothing : ProofOutput::text;
     return flags.from ? verify_consistency(flags.proof, *flags.from, *key, output)
                       : verify_proof(flags.proof, *key, output);

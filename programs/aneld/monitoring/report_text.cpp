@@ -108,6 +108,7 @@ ReportedStatus status_of(const Report& report, const ProcessInfo& process) {
         .sequence = node.tip.sequence.value,
         .durable_round = node.durable.value,
         .backup_age_seconds = seconds_of(report.folder.backup_age),
+        .audit_age_seconds = seconds_of(report.folder.audit_age),
         .upload_age_seconds = seconds_of(report.folder.upload_age),
         .holder = node.holder,
         .parked = node.parked,

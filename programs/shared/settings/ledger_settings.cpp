@@ -43,6 +43,13 @@ Result<OutputSettings> with_values(const OutputSettings& settings, const Source&
     return ANEL_TRY(resolve_settings({source}, holding(settings))).output;
 }
 
+OutputSettings settings_of_new_ledger(const Settings& node) {
+    auto settings = node.output;
+    // An erasure needs space for a copy of the largest file.
+    if (is_jsonl(node.format) && !node.given.contains("output_bytes")) settings.rotation.bytes = automatic_file_bytes;
+    return settings;
+}
+
 std::string summary_of(OutputFormat format, const OutputSettings& settings) {
     const auto either = [](const std::string& one, const std::string& other) {
         return one + (one.empty() || other.empty() ? "" : " or ") + other;

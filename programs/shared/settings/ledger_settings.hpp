@@ -12,6 +12,9 @@ namespace anel {
 /// Returns `settings` with the given values applied. Fails with `bad_configuration` if they are invalid or conflict.
 Result<OutputSettings> with_values(const OutputSettings& settings, const Source& source);
 
+/// Returns what a ledger starts with that a node with these settings creates.
+[[nodiscard]] OutputSettings settings_of_new_ledger(const Settings& node);
+
 /// Summarizes the effective settings, for example "jsonl, a new file at 1GiB, retention 20GiB, compressed with zstd".
 [[nodiscard]] std::string summary_of(OutputFormat format, const OutputSettings& settings);
 

@@ -190,6 +190,22 @@ void Disk::change_name(const FileCall& call, const SharedFile& file) {
     folder->changes.back().apply(folder->names);
 }
 
+void Disk::note_move(const FileCall& call) {
+    const Move move{opened(call.folder), opened(call.fd), {call.name, real_file(call.fd, call.name), {}}};
+    move.from->names.erase(move.change.name);
+    move.change.apply(move.to->names);
+    moves_.push_back(move);
+}
+
+void Disk::store_moves(const SharedFile& folder) {
+    std::erase_if(moves_, [&](const Move& move) {
+        if (folder && folder != move.from && folder != move.to) return false;
+        move.from->stored_names.erase(move.change.name);
+        move.change.apply(move.to->stored_names);
+        return true;
+    });
+}
+
 void Disk::note_open(const FileCall& call, int fd) {
     const bool gets_name = (call.flags & O_CREAT) != 0 && !opened(call.folder)->find(call.name);
     const auto file = gets_name || (call.flags & O_TMPFILE) == O_TMPFILE ? new_file(fd, "") : real_file(fd, "");
@@ -211,6 +227,7 @@ std::int64_t Disk::sync(const FileCall& call) {
     auto& [file, heard] = descriptors_.at(static_cast<std::size_t>(call.fd));
     if (call.kind == FileCall::sync_all) store_tree(*file);
     else if (has_name(call.fd)) store_part(*file, call);
+    store_moves(call.kind == FileCall::sync_all ? nullptr : file);
     if (std::exchange(heard, file->errors) == file->errors) return 0;
     errno = EIO;
     return -1;
@@ -247,7 +264,10 @@ std::int64_t Disk::perform(const FileCall& call, const std::function<std::int64_
         case FileCall::open: note_open(call, static_cast<int>(result)); break;
         case FileCall::make_folder: change_name(call, new_file(call.folder, call.name)); break;
         case FileCall::link:
-        case FileCall::rename: change_name(call, real_file(call.folder, call.name)); break;
+        case FileCall::rename:
+            if (call.kind == FileCall::rename && call.fd >= 0) note_move(call);
+            else change_name(call, real_file(call.folder, call.name));
+            break;
         case FileCall::unlink: change_name(call, nullptr); break;
         case FileCall::write: {
             auto at = offset;

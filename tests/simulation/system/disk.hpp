@@ -122,6 +122,16 @@ private:
     [[nodiscard]] SharedFile opened(int fd) const;
     /// The file that a call has just made. Its inode may have been that of another one.
     [[nodiscard]] SharedFile new_file(int fd, const char* name);
+    /// A move to another folder is atomic, and a power cut undoes it until one of the two folders is synced.
+    struct Move {
+        SharedFile from;
+        SharedFile to;
+        SimFile::NameChange change;
+    };
+    std::vector<Move> moves_;
+    void note_move(const FileCall& call);
+    /// @param folder  null for all folders
+    void store_moves(const SharedFile& folder);
     void note_open(const FileCall& call, int fd);
     void change_name(const FileCall& call, const SharedFile& file);
     [[nodiscard]] std::int64_t sync(const FileCall& call);

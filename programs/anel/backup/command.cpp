@@ -1,5 +1,4 @@
 // `anel backup` copies a whole ledger, even while the ring is running.
-// `anel migrate` copies a stopped ring's ledger once for each destination machine.
 #include <format>
 #include <memory>
 #include <print>
@@ -7,21 +6,26 @@
 #include "common/base/print_error.hpp"
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/users/permissions.hpp"
+#include "common/files/users/privilege.hpp"
 #include "common/os/clock.hpp"
 #include "common/text/concat.hpp"
 #include "common/text/lines.hpp"
 #include "common/text/plural.hpp"
+#include "programs/anel/backup/audit.hpp"
 #include "programs/anel/commands.hpp"
 #include "programs/anel/doctor/running.hpp"
 #include "programs/anel/support/progress_line.hpp"
 #include "programs/anel/support/report_json.hpp"
 #include "programs/anel/support/this_machine.hpp"
 #include "programs/shared/cli/console.hpp"
+#include "programs/shared/settings/ledger_settings.hpp"
 #include "ring/ledger/last_backup.hpp"
 #include "ring/ledger/output/removals.hpp"
 #include "ring/ledger/output_settings.hpp"
 #include "store/backup/backup.hpp"
 #include "store/erase/backups.hpp"
+#include "store/retention/prune.hpp"
+#include "store/signing/heads_folder.hpp"
 
 namespace anel::command {
 namespace {
@@ -29,7 +33,10 @@ namespace {
 struct BackupFlags {
     std::string folder;
     std::string target;
+    std::string heads;
+    std::string retention_days;
     bool update = false;
+    bool moved = false;
     bool verify = false;
     bool json = false;
     bool forgets = false;
@@ -114,15 +121,48 @@ std::unexpected<Error> old_damage_error(const BackupReport& report, const Backup
         flags.target, join(report.damage, "; ")));
 }
 
-/// Updates the backup and its hold, and lets the nodes know whether that has worked.
-Result<BackupReport> update_with_hold(const BackupFlags& flags, const Progress& progress, BackupHold& hold) {
-    auto report = update_backup(flags.folder, flags.target, progress, flags.verify, &hold);
-    if (report)
-        hold.finish(report->damage.empty() ? std::nullopt : std::optional{old_damage_error(*report, flags).error()});
+/// What follows the copy. A failure here leaves the new messages backed up.
+struct Afterwards {
+    std::vector<std::string> lines;
+    std::optional<Error> error;
+};
+
+/// The limit comes from the command line, and never from the data folder, whose owner must not shorten a backup.
+Result<std::string> expire_old_files(const std::string& target, std::uint64_t days) {
+    const auto locked = ANEL_TRY(DataFolder::open(target, Intent::prune));
+    const auto removed =
+        ANEL_TRY(prune(target, {.limits = {.days = days}, .now_us = moment_now().wall_us, .needs_total = false}))
+            .removed;
+    if (removed.empty()) return "";
+    return std::format("expired: {}, up to sequence {}", plural(removed.size(), "file"), removed.back().last.value);
+}
+
+Afterwards follow_up(const BackupFlags& flags, const BackupAudit& audit, const BackupReport& report, std::uint64_t days,
+                     const Progress& progress) {
+    Afterwards after;
+    const auto done = [&]() -> Result<void> {
+        ANEL_TRY(audit.copy_heads(report).transform_error([](Error error) {
+            error.cause = "the messages are backed up, but the signed heads are not: " + error.cause;
+            return error;
+        }));
+        if (!report.damage.empty()) return old_damage_error(report, flags);
+        if (flags.verify || (flags.update && audit.is_behind_signer(report)))
+            after.lines.push_back(ANEL_TRY(audit.check(report, progress)));
+        // Nothing expires after a failed audit, because the old files may be the evidence.
+        if (days != 0) after.lines.push_back(ANEL_TRY(expire_old_files(flags.target, days)));
+        return {};
+    }();
+    std::erase(after.lines, "");
+    if (!done) after.error = done.error();
+    return after;
+}
+
+/// Lets the nodes know whether an update has worked.
+void finish_hold(BackupHold& hold, const Result<BackupReport>& report, const Afterwards& after) {
+    if (report) hold.finish(after.error);
     // An update that finds its target in use, or its replica behind, has only come at the wrong moment.
     else if (report.error().error_number != EWOULDBLOCK && report.error().code != ErrorCode::try_again)
         hold.finish(report.error());
-    return report;
 }
 
 void describe_hold(const BackupHold& hold, const BackupFlags& flags) {
@@ -167,23 +207,36 @@ int forget_gone(const BackupFlags& flags) {
     return exit_success;
 }
 
-int run_backup(const BackupFlags& flags) {
+int run_backup(BackupFlags flags) {
     if (flags.forgets != flags.target.empty())
         return fail("backup", flags.forgets ? "--forget-gone takes no TARGET" : "TARGET is required", exit_usage);
     if (flags.forgets) return forget_gone(flags);
+    const auto limits = with_values(
+        {}, {"flag", flags.retention_days.empty() ? Values{} : Values{{"retention_days", flags.retention_days}}});
+    if (!limits) return fail("backup", limits.error());
+    if (const auto listed = signing::list_heads(flags.heads); !listed && !flags.heads.empty())
+        return fail("backup", "--heads " + listed.error().message(), exit_usage);
     keep_others_out_like(flags.folder);
     const auto begun = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
     const auto lag = why_not_current(flags.folder);
     ProgressLine progress{"backup"};
     BackupHold hold{flags.folder, flags.target};
-    const auto report = flags.update ? update_with_hold(flags, progress.callback(), hold)
+    const BackupAudit audit{flags.folder, flags.target, flags.heads};
+    flags.verify = flags.verify || (flags.update && audit.is_due());
+    const auto report = flags.update ? update_backup(flags.folder, flags.target, progress.callback(),
+                                                     {flags.verify, flags.moved, &hold})
                                      : backup(flags.folder, flags.target, progress.callback());
+    const auto after =
+        report ? follow_up(flags, audit, *report, limits->retention.days, progress.callback()) : Afterwards{};
+    if (flags.update) finish_hold(hold, report, after);
     progress.clear();
     if (report) print_report(*report, flags, lag.empty());
+    for (const auto& line : after.lines) std::print(flags.json ? stderr : stdout, "{}\n", line);
     std::fflush(stdout);
     describe_hold(hold, flags);
     if (!report) return fail("backup", report.error());
     print_notice("backup", flags.folder, Intent::back_up);
+    if (!audit.why_not().empty()) print_error("anel backup: {}\n", printable(audit.why_not()));
     if (!report->unlisted.empty())
         print_error("anel backup: anel erase will find this backup only with --also: {}\n", report->unlisted);
     if (const auto* gap = report->check.find(FindingKind::file_missing)) {
@@ -203,7 +256,8 @@ int run_backup(const BackupFlags& flags) {
         print_error("anel backup: the backup is complete, but anel status will not show its age: {}\n",
                     recorded.error().cause);
     }
-    return hold.error() ? report_missing_hold(flags.folder, *hold.error()) : exit_success;
+    const int code = hold.error() ? report_missing_hold(flags.folder, *hold.error()) : exit_success;
+    return after.error ? fail("backup", *after.error, exit_incomplete) : code;
 }
 
 }  // namespace
@@ -215,8 +269,19 @@ Command backup_command() {
     command.add("folder", &flags->folder, "The data folder", "FOLDER").required = true;
     command.add("target", &flags->target, "A new or empty folder, or an existing backup with --update", "TARGET");
     command.add("--update", &flags->update, "Incremental backup: copy and verify only what TARGET lacks");
-    command.add("--verify", &flags->verify, "Also verify the existing files in TARGET, and replace damaged files")
+    command
+        .add("--verify", &flags->verify,
+             "Run the weekly check now: verify and audit everything, and replace damaged files in TARGET")
         .needs = {"--update"};
+    command
+        .add("--retention-days", &flags->retention_days,
+             "Afterwards, delete the files of TARGET that are older than this, such as 7y", "N")
+        .needs = "--update";
+    command
+        .add("--moved", &flags->moved,
+             "Go on with a backup whose log was restored or copied to FOLDER from another path")
+        .needs = "--update";
+    command.add("--heads", &flags->heads, "The signed heads to copy (default: FOLDER-signer/heads)", "DIR");
     command.add("--json", &flags->json, "Print the report as JSON");
     command
         .add("--forget-gone", &flags->forgets,
@@ -226,7 +291,10 @@ Command backup_command() {
         "The backup contains every message acked before the command started, and is verified after copying.\n"
         "A backup of a replica may be behind if its node is not up to date; the command then prints a warning.\n"
         "An interrupted update still leaves a restorable backup. Files that retention deletes stay in the backup.\n"
-        "Exit codes: 0 success, 1 the backup is incomplete or the update failed, 2 usage error, no ledger, or TARGET\n"
+        "It also gets the signed heads. Once a week, an update verifies and audits both the backup and the data "
+        "folder.\n"
+        "Exit codes: 0 success, 1 the backup is incomplete, or the update or audit failed, 2 usage error, no ledger, "
+        "or TARGET\n"
         "is not empty (with --update: is in use, or is not a backup of this ledger and history).\n\n"
         "Examples:\n"
         "  anel backup --update shared_data /backups/anel    # every few minutes\n"
