@@ -137,15 +137,16 @@ class Life:
         self.copy()
         self.innocent()
         self.ring.stop()
-        shutil.rmtree(self.data)
-        self.anel("restore", self.backups[-1], self.data)
+        if self.chance.random() < 0.3:
+            shutil.rmtree(self.data)
+        self.anel("restore", self.backups[-1], self.data, "--yes")
         self.ring.start()
-        self.incremental = self.copies / self.new_name("incremental")
 
     # --- the erasure --------------------------------------------------------------------------------
 
     def innocents(self):
         folders = [self.data, *(path for path in self.copies.iterdir() if path.name != "mirror")]
+        folders = [one for folder in folders for one in (folder, *folder.glob("earlier.*")) if (one / ".anel").exists()]
         return {folder: set(re.findall(rb"innocent-\d+", self.anel("read", folder, "--raw"))) for folder in folders}
 
     def erase(self, selection):

@@ -14,6 +14,7 @@ from tests.support.erasure import files_with
 from tests.support.process import BINARIES, SEED, Ring, main
 from tests.support.ring import request_text
 from tests.chaos.campaign import Campaign, freeze, output_of, settings_for
+from tests.chaos.decisions import judge_restores
 from tests.chaos.history import Outcome, Seen, WentBack, rows_of
 from tests.chaos.leaks import judge_erasures
 from tests.chaos.snapshot import Snapshot
@@ -21,7 +22,7 @@ from tests.chaos.snapshot import Snapshot
 
 class OneFolder(Campaign):
     KINDS = ("crash", "take_snapshot", "put_back", "put_back_under_sleeper", "backup", "restore", "start_backup",
-             "start_old_folder", "foreign_ring", "restore_damaged", "salvage", "erase", "leak")
+             "start_old_folder", "foreign_ring", "restore_damaged", "salvage", "erase", "leak", "restore_in_place", "decide_and_restore")
 
     def __init__(self, ring, seed):
         super().__init__(ring, seed)
@@ -111,6 +112,18 @@ class OneFolder(Campaign):
         """In a ring of its own, because the judge knows no erasures."""
         judge_erasures(self.chance.getrandbits(32), rounds=2)
 
+    def decide_and_restore(self):
+        """In a ring of its own, because the judge knows neither keys nor erasures."""
+        judge_restores(self.chance.getrandbits(32), rounds=3)
+
+    def restore_in_place(self):
+        backup = self.some_backup()
+        self.stop(self.nodes)
+        self.snapshot = None  # it is of the old files
+        self.run_ok("restore", backup, self.data, "--yes")
+        self.went_back(is_adopted=True)
+        self.ring.start()
+
     def went_back(self, is_adopted=False):
         self.events.append(WentBack(output_of(self.data), is_adopted))
         self.swapped(self.data)
@@ -173,7 +186,7 @@ def run(seed, turns, mode="strict"):
     with Ring(BINARIES, nodes=3, settings=settings_for(seed) | {"ANEL_MODE": mode}, feeds=True) as ring:
         campaign = OneFolder(ring, seed)
         campaign.run(campaign.deal(turns) if turns else ["put_back", "restore", "start_backup", "restore_damaged", "salvage", "erase", "leak",
-                                                           "put_back"])
+                                                           "restore_in_place", "decide_and_restore", "put_back"])
 
 
 class Operator(unittest.TestCase):

@@ -48,7 +48,7 @@ class Newer(unittest.TestCase):
         self.check(lambda: self.workplace.run(command, exit_code=None), untouched, command)
 
     def test_the_node_and_every_command_refuse_a_newer_data_folder(self):
-        commands = [*ON_FOLDER, "erase data --sequence 1 --reason test --yes", "reset data --yes"]
+        commands = [*ON_FOLDER, "erase data --sequence 1 --reason test --yes", "reset data --yes", "setup data --client new --yes"]
         self.assertEqual({command.split()[0] for command in commands} | WITHOUT_FOLDER, set(anel_commands()))
         self.raise_version(self.path / "data/.anel/ledger", 4096)
         self.check(self.workplace.run_node, "data", "aneld")

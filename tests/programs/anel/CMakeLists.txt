@@ -3,6 +3,7 @@ anel_test(unit TIER full SANITIZED ASAN TSAN COMMAND unit_programs -- tests/prog
 anel_test(first_use SANITIZED)
 anel_test(saved_files SANITIZED)
 anel_test(terminal SANITIZED)
+anel_test(setup)
 anel_test(privilege TIER full PACKAGES iproute2)  # it starts two thousand programs
 anel_test(state_locks TIER full PACKAGES strace)
 anel_test(up TIER full SANITIZED)

@@ -203,7 +203,8 @@ class Hints(WithRing):
                 self.start_with_one_message()
                 self.ring.stop()
                 mishap()
-                self.follow(askers[name]())
+                if (mishap, name) != (self.remove, "node"):  # a node writes that text again by itself
+                    self.follow(askers[name]())
                 self.ring.start()
                 self.ring.wait_healthy()
                 push_text(self.ring, 0, "two")
@@ -235,6 +236,8 @@ class Hints(WithRing):
         self.start_with_one_message()
         self.assertIn("running", self.anel("reset", "--yes", self.data, code=2))
         self.ring.stop()
+        (self.data / "output.txt").unlink()
+        self.anel("repair", "--adopt", self.data)  # so that the journal no longer has the message
         (self.data / "output.txt").unlink()
         (self.data / ".anel_notes").touch()
         self.assertIn(f"anel reset {self.data}", self.refusal())

@@ -32,6 +32,7 @@ COMMANDS = [
     "prove 1 data --heads out/heads --timeout 0", "verify data --heads out/heads --public-key signing.key.pub",
     "backup data out/backup", "backup --update data out/backup", "repair data --from out/backup",
     "erase data --sequence 1 --reason test --also out/backup --timeout 0.01 --yes",
+    "setup data --sign example.com/setup --backup out/setup", "verify data", "restore out/setup data --yes",
     "key list data", "key new bob data --out out/bob", "key remove alice data",
     "reader list data", "reader remove old data", "settings data --retention-days 30 --yes",
     "prune data --retention-bytes 64K", "repair data", "up data --nodes 1 --clients 0 --feed-base-port 0", "aneld",
@@ -143,7 +144,7 @@ class DataFolder(AsRoot):
         self.restore()
 
     def restore(self):
-        for folder in (self.data, self.out, self.top / "outside"):
+        for folder in (self.data, self.out, self.top / "outside", self.top / "data-signer"):
             shutil.rmtree(folder, ignore_errors=True)
         self.out.mkdir()
         shutil.copytree(self.model, self.data)
@@ -194,6 +195,50 @@ class DataFolder(AsRoot):
             if line.split()[0] not in NEED_NODES:
                 self.assertEqual(code, 0, f"{line}: {said}")
             self.assertEqual((owners(self.data), owners(self.out)), ({OWNER}, {0}), line)
+
+    def test_the_owner_cannot_steer_a_restore_or_the_signer(self):
+        self.run_ok("setup data --sign example.com/setup --backup out/backup")
+        signer = self.top / "data-signer"
+        self.assertEqual(owners(signer) | owners(self.out), {0})
+        shutil.copytree(self.out / "backup", self.out / "other")
+        (self.out / "other/.anel/source").write_text("/another/ring\n", encoding="ascii")
+        shutil.copytree(self.out / "backup", self.out / "planted")
+        (self.out / "planted/.anel/copies").write_text("anel copies 1\n", encoding="ascii")
+        give(self.out / "planted", OWNER)
+        (self.data / ".anel/copies").write_text(f"anel copies 1\nbackup {self.out}/other\nbackup {self.out}/planted\n", encoding="ascii")
+        outside = self.top / "outside"
+        outside.mkdir()
+        (outside / "file").write_text(SECRET, encoding="ascii")
+        before = {path: path.lstat().st_mtime_ns for folder in ("other", "planted") for path in below(self.out / folder)}
+        accesses = Accesses(below(outside))
+        self.addCleanup(accesses.close)
+        for name in (".restoring", ".restoring/.aside", "earlier.9", "heads", ".anel.healed", ".anel/opened", ".anel/last-audit",
+                     ".anel/erasing", ".anel/offsite-erased", ".anel/backup-failures"):
+            for target in outside, outside / "file":
+                link = self.data / name
+                subprocess.run(["rm", "-rf", link, self.data / ".restoring"], check=True)
+                link.parent.mkdir(exist_ok=True)
+                link.symlink_to(target)
+                for path in link, link.parent:
+                    os.chown(path, OWNER, OWNER, follow_symlinks=False)
+                for line in ("backup --update --verify data out/backup", "verify data", "status data --timeout 0.01",
+                             "erase data --grep absent --reason test", "restore out/backup data --yes"):
+                    self.assertGreaterEqual(self.run_command(line)[0], 0)
+                    self.assertFalse(accesses.any(), f"{line} has followed {name}")
+                link.unlink(missing_ok=True)
+        self.assertEqual({path: path.lstat().st_mtime_ns for path in before}, before)
+        self.assertEqual((owners(self.data), owners(signer)), ({OWNER}, {0}))
+        self.assertIn("as signed", self.run_ok("verify data"))
+        for path in signer, signer / "heads", signer / "signing.key.pub":
+            os.chown(path, OWNER, OWNER)
+            self.assertRegex(self.run_ok("verify data"), "not audited: .*could replace it")
+            os.chown(path, 0, 0)
+        os.chown(signer, OWNER, OWNER)
+        for line in "sign data --until-end", "setup data --sign example.com/setup":
+            self.assertIn("could replace", self.run_ok(line, 2))
+        (signer / "heads/.restored").unlink()
+        self.assertIn("could replace", self.run_ok("restore out/backup data --yes", 1))
+        self.assertFalse((signer / "heads/.restored").exists())
 
     def test_root_can_update_and_restore_a_backup_after_rotations(self):
         self.out.chmod(0o700)

@@ -21,7 +21,7 @@ from tests.support.process import (BINARIES, TIMEOUT, TIMEOUT_MS, Output, Ring, 
                                    output_bytes, push_text, unittest, wait_until)
 
 ANEL = os.path.join(BINARIES, "anel")
-PRINT_NO_DATA = {"erase", "migrate", "mirror", "reset", "rotate", "completion", "help", "demo", "gateway"}
+PRINT_NO_DATA = {"erase", "migrate", "mirror", "reset", "rotate", "completion", "help", "demo", "gateway", "setup"}
 
 
 def help_of(*words):
@@ -85,7 +85,7 @@ class Watching(unittest.TestCase):
         self.assertRegex(text, r"ADDRESS +NODE")
         self.assertIn("\x1b[32mring: healthy", text)
         # Up over the head, two nodes, the mode, the settings and the last line.
-        self.assertEqual(text.count("\x1b[6A\r"), text.count("ADDRESS") - 1)
+        self.assertEqual(text.count("\x1b[7A\r"), text.count("ADDRESS") - 1)
 
     def test_ctrl_c_during_a_write_to_the_terminal_is_not_an_error(self):
         self.on_a_terminal(lambda text: "ring: healthy" in text, stops_output=True)
@@ -93,7 +93,7 @@ class Watching(unittest.TestCase):
     def test_the_no_color_variable_disables_colours(self):
         text = self.on_a_terminal(lambda text: text.count("ring: healthy") >= 2, NO_COLOR="1")
         self.assertNotRegex(text, r"\x1b\[\d*m")
-        self.assertIn("\x1b[6A\r", text)
+        self.assertIn("\x1b[7A\r", text)
 
     def test_the_status_table_fits_a_narrow_terminal(self):
         text = self.on_a_terminal(lambda text: text.count("ADDRESS") >= 3, columns=40)

@@ -341,7 +341,9 @@ class ExternalChanges(unittest.TestCase):
         with Ring(BINARIES, nodes=1, settings=SHORT_SEGMENTS) as ring:
             ring.wait_healthy()
             self.push(ring, 20)
-            wait_until(lambda: numbers_in(ring, "checkpoint"), "a checkpoint")
+            # While the journal has all text, a node writes it again.
+            self.push(ring, 450, known=20)
+            wait_until(lambda: min(numbers_in(ring, "journal")) > 1, "the journal is trimmed")
             node = ring.nodes[0]
             self.assertEqual(node.stop(), 0)
             kept = path_in(ring, "..", "kept")
@@ -371,7 +373,7 @@ class ExternalChanges(unittest.TestCase):
                         with open(os.path.join(kept, "bytes"), "rb") as old, open(place, "r+b") as file:
                             file.write(old.read())
                     shutil.rmtree(kept)
-            self.check_continues(ring, 20)
+            self.check_continues(ring, 470)
 
     # --- backup -------------------------------------------------------------------------------------
     def test_a_backup_of_a_busy_ring_is_restored(self):

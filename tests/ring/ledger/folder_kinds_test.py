@@ -43,6 +43,7 @@ empty live replica restored backup moved unfinished partial mirror excerpt earli
 2     0*   0*      0*       0      0!*   2!         2!      2      2       1       | backup data copied --update
 0*    2    2       2        0*     2     2          0*      2      2       1       | backup backup data --update
 2     2    2       2        0      2     0          2       2      2       1       | restore data back
+0*    0*   2       2        2      2     0*         2       2      2       2       | restore backup data --yes
 2     0*   0*      0*       0*     2!    2!         2!      2      2       1       | migrate data a b
 0     1    2       2        1      1     1          1       2      1       1       | reset data
 0     0*   2       2        0*     0*    0*         0*      2      0*      0*      | reset data --yes

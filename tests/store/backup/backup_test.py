@@ -61,7 +61,7 @@ class Update(WithRing):
         self.anel("verify", self.backup)
         self.ring.restore(self.backup)
         self.assertEqual(self.messages(self.data), [str(number) for number in range(6000)])
-        self.assertIn("was restored", self.update(code=2))
+        self.assertIn("updated: from sequence 6000 to 6000", self.update())
         wait_until(lambda: self.ring.status(0)["backup_age_seconds"] is not None, "the alert still has its metric")
 
     def test_status_and_metrics_show_the_age_of_the_last_successful_backup(self):
@@ -272,7 +272,8 @@ class Incomplete(WithRing):
 
     def test_anel_restore_never_silently_accepts_a_damaged_backup(self):
         # A restore writes a new `ledger`, and the journal has the entries of the newest index.
-        dispensable = {".anel/verified", ".anel/last-backup", ".anel/ledger", ".anel/index/4", ".anel/source", ".anel/copies"}
+        dispensable = {".anel/verified", ".anel/last-backup", ".anel/ledger", ".anel/index/4", ".anel/source", ".anel/copies",
+                       ".last-check"}
         for name, good in files_of(self.backup).items():
             for bad in {None, good[:len(good) // 2], self.stale.get(name)} - {good}:
                 with self.subTest(name=name, size=bad and len(bad)):
@@ -291,7 +292,7 @@ class Incomplete(WithRing):
                         self.assertEqual(os.listdir(self.copy), [".unfinished"])
         self.restore()
         self.assertEqual(self.messages(self.copy), self.WORDS)
-        self.assertIn("never overwrites files", self.restore(code=2))
+        self.assertIn("add --yes", self.restore(code=2))
 
     def test_an_update_drops_a_missing_oldest_file_only_on_request(self):
         self.oldest.unlink()

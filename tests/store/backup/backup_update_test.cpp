@@ -5,6 +5,9 @@
 #include <set>
 
 #include "store/backup/backup.hpp"
+#include "store/backup/restore.hpp"
+#include "store/backup/set_aside.hpp"
+#include "store/read/reader_names.hpp"
 #include "store/repair/backup_commit.hpp"
 #include "store/retention/compress.hpp"
 #include "store/retention/prune.hpp"
@@ -221,6 +224,49 @@ BOOST_AUTO_TEST_CASE(a_backup_stays_usable_if_the_disk_fills_up_during_an_update
             }
         }
     }
+}
+
+BOOST_AUTO_TEST_CASE(a_restore_onto_a_log_loses_nothing_after_a_power_cut_at_any_step,
+                     *boost::unit_test::label("updates")) {
+    Case one{"araca|araa"};
+    BOOST_REQUIRE(make_reader(DataFolder::open(one.original.path(), Intent::commit).value(), {"later", {1}, {}}));
+    RecordingDisk disk;
+    const RestoreOptions options{.backup = one.backup.path(),
+                                 .folder = disk.folder(),
+                                 .replaces = true,
+                                 .erase = [](const fs::path&, const SequenceSet&) { return ReadResult<void>{}; }};
+    disk.put(one.original.path());
+    disk.record();
+    BOOST_REQUIRE(restore(options));
+    const auto moments = disk.take_moments();
+    testing::Dice dice{1};
+    std::set<std::string> seen;
+    std::set<FolderKind> kinds;
+    for (std::size_t step = 0; step < moments.size(); ++step) {
+        BOOST_TEST_INFO_SCOPE("after step " << step << " of " << moments.size());
+        const auto& cut = moments[step].cut;
+        for (const auto& outcome : cut.telling_outcomes([&](std::size_t limit) { return dice.roll(limit); }, 1)) {
+            const auto image = cut.image(outcome);
+            std::string fingerprint;
+            add_fingerprint(*image, fingerprint);
+            if (!seen.insert(fingerprint).second) continue;
+            disk.put(image);
+            // A node finds the old log, the restored one, or a folder that it refuses.
+            const auto kind = DataFolder::open(disk.folder(), Intent::enter).value().kind();
+            kinds.insert(kind);
+            if (kind != FolderKind::unfinished) {
+                const auto text = must_read(disk.folder());
+                BOOST_REQUIRE((text == one.old_text || (text == one.original.text && step + 1 < moments.size())));
+            }
+            const auto again = restore(options);
+            BOOST_REQUIRE_MESSAGE(again.has_value(), error_text(again));
+            BOOST_REQUIRE((must_read(disk.folder()) == one.old_text));
+            check_clean(disk.folder());
+            BOOST_REQUIRE((must_read(set_aside_in(disk.folder()).at(0)) == one.original.text));
+            BOOST_REQUIRE(fs::exists(disk.folder() / ".anel/readers/later"));
+        }
+    }
+    BOOST_TEST((kinds == std::set{FolderKind::live, FolderKind::unfinished}));
 }
 
 BOOST_AUTO_TEST_CASE(an_update_neither_reads_nor_writes_old_text) {

@@ -67,8 +67,8 @@ class Reaching(WithBackups):
             self.update(*options)
             self.assertEqual(self.run_ok("read", self.backup, "--raw"), lines([*EVENTS, RECORD]))
         restored = self.workdir / "restored"
-        self.assertRegex(self.run_ok("restore", self.backup, restored).decode(),
-                         "back now: sequences 3, 6, 9, 12\n.*later erasure.* is undone")
+        self.assertRegex(self.run_ok("restore", self.backup, restored, "--as-backed-up").decode(),
+                         "back now: sequences 3, 6, 9, 12\nnot kept: erasures")
         self.run_ok("verify", restored)
         self.assertEqual(self.erase("--sequence", 1, "--yes")[::2], (0, ""))
         self.assertEqual(self.run_ok("read", self.backup, "--grep", SECRET.decode(), "-c"), b"4\n")

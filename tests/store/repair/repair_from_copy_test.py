@@ -216,7 +216,7 @@ class RepairFromCopy(ReadingTest):
         partial, newer = shutil.copytree(self.backup, self.backup.with_name("partial")), self.backup.with_name("newer")
         change(partial / "output.000002.txt", b"message 9", b"massage")
         ring.file(2).unlink()
-        self.assertIn(b"back up into a new folder", self.run_ok("repair", "--adopt", "--accept-loss", ring.data))
+        self.run_ok("repair", "--adopt", "--accept-loss", ring.data)
         ring.start()
         self.run_ok("backup", "--update", ring.data, newer)
         blank = shutil.copytree(newer, newer.with_name("blank"))

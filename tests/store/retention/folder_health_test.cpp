@@ -15,8 +15,8 @@ BOOST_AUTO_TEST_CASE(warnings_are_published_with_their_codes_in_a_fixed_order) {
     const auto ledger = must_open(options_for(folder));
     const KnownLedger known{folder.path()};
     FolderHealth health{known, [](const OutputSettings&) { return std::vector<std::string>{"another format"}; }};
-    BOOST_REQUIRE(record_backup_failure(ledger->folders(), "/first", "no space"));
-    BOOST_REQUIRE(record_backup_failure(ledger->folders(), "/second", "no space"));
+    BOOST_REQUIRE(record_backup_failure(ledger->folders(), "/first", true, "no space"));
+    BOOST_REQUIRE(record_backup_failure(ledger->folders(), "/second", true, "no space"));
     Inventory inventory;
     FolderReport report;
     report.disk = {.size = 1000, .available = 1};

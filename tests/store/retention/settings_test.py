@@ -145,7 +145,7 @@ class Settings(ReadingTest):
         backup = pathlib.Path(ring.folder, "backup")
         self.run_ok("backup", ring.data, backup)
         self.assertEqual([path.stat().st_mode & 0o007 for path in (backup, backup / ring.file(1).name)], [0, 0])
-        self.assertRegex(self.run_ok("verify", backup), b"anel repair --adopt .*\nclean")
+        self.assertRegex(self.run_ok("verify", backup), b"anel repair --adopt .*\nnot audited.*\nclean")
         ring.restore(backup)
         self.assertIn(b"retention 30d", self.run_ok("settings", ring.data))
         self.assertNotIn(b"backup", self.run_ok("verify", ring.data))

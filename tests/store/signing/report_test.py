@@ -62,7 +62,7 @@ class Reports(SigningTest):
         for text in self.said, checked:
             self.assertRegex(text, "cannot prove that no other message matches.*\n.*disclose whole messages")
         self.assertEqual(json.loads(self.verify("--json")[1])["rows"], 9)
-        self.assert_fails(run("verify", self.report), 2, "is a report; to check it, specify --public-key")
+        self.assert_fails(run("verify", self.report), 2, "no public key was found: specify --public-key")
 
     def test_files_that_mail_or_git_has_converted_still_pass(self):
         for saved in (lambda text: b"\xef\xbb\xbf" + text.replace(b"\n", b"\r\n"), bytes.rstrip, lambda text: text + b"\n\n"):

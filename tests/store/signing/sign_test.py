@@ -236,12 +236,12 @@ class Heads(SigningTest):
         self.assertEqual((self.workdir / "signing.key.pub").read_text(), self.public + "\n")
         for words, why in ((["sign", "--new-key", "a", "--signing-key", self.secret], "already exists"),
                            (["sign", "--new-key", "a b", "--signing-key", self.heads], "must be .*other than spaces"),
-                           (["sign", self.workdir, "--signing-key", self.secret], "--heads is required"),
+                           (["sign", self.workdir, "--signing-key", self.secret], "specify --heads"),
                            (["sign", self.workdir, "--signing-key", f"{self.secret}.pub", "--heads", self.heads], "not a signing key"),
                            ([*self.signing(self.workdir), "--until-end"], "no ledger"),
                            (["prove", 1, self.workdir, "--heads", self.workdir / "nothing"], "nothing: No such file"),
                            (["verify", self.workdir, "--heads", self.heads], "--public-key"),
-                           (["verify", self.workdir, "--public-key", self.public], "needs --heads or --proof"),
+                           (["verify", self.heads, "--public-key", self.public], "no signed heads were found: specify --heads"),
                            (["verify", self.workdir, "--heads", self.heads, "--public-key", ""], "--public-key"),
                            (["verify", "--proof", "-", "--public-key", secret.strip()], "--public-key: it is neither a key")):
             result = run(*words)
