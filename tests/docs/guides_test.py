@@ -39,6 +39,7 @@ class RingPlayer(Player):
         super().__exit__(*error)
 
     def here(self, text):
+        text = text.replace("machine: /etc/anel-signer", "machine: /etc/anel-signer/signing.key")  # the folder has the heads too
         return re.sub("|".join(map(re.escape, self.places)), lambda found: self.places[found[0]], text)
 
     def check(self, command, shown=()):

@@ -196,7 +196,7 @@ class Up(unittest.TestCase):
         self.stop()
         with subprocess.Popen([ANELD, "--data", self.data, "--id", "9", "--port", str(self.pull + 1)], stderr=subprocess.DEVNULL) as other:
             try:
-                self.shell(f"anel send --id other --timeout {TIMEOUT} --nodes 127.0.0.1:{self.pull + 1} other && rm data/output.txt")
+                self.shell(f"anel send --id other --timeout {TIMEOUT} --nodes 127.0.0.1:{self.pull + 1} other && sed -i '' data/output.txt")
                 command = self.check_refusal("other nodes are using it")
             finally:
                 other.kill()

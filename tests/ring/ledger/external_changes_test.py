@@ -114,15 +114,22 @@ class ExternalChanges(unittest.TestCase):
                 node.kill()
             yield ring
 
+    def hands_after_a_crash(self, deed):
+        """A node that runs or starts would write the missing text again by itself."""
+        with Ring(BINARIES, nodes=1) as ring:
+            ring.wait_healthy()
+            self.push(ring, 20)
+            ring.nodes[0].kill()
+            deed(path_in(ring, "output.txt"))
+            yield ring
+
     def test_anel_repair_rewrites_a_truncated_output(self):
-        for ring in self.hands_while_it_runs("output.txt", cut(100), "output.txt was shortened to 100 bytes",
-                                             "anel repair /"):
+        for ring in self.hands_after_a_crash(cut(100)):
             self.assertIn("rewritten from the journal: the output from byte 100 to ", self.repair(ring))
             self.check_continues(ring, 20)
 
     def test_anel_repair_adopt_recovers_from_a_removed_output(self):
-        for ring in self.hands_while_it_runs("output.txt", os.remove, "output.txt was removed or replaced",
-                                             "anel repair --adopt /"):
+        for ring in self.hands_after_a_crash(os.remove):
             self.assertIn("no messages are lost", self.repair(ring, code=1))
             self.assertIn("adopted: a new ledger continues after round", self.repair(ring, "--adopt"))
             self.check_continues(ring, 20)
@@ -151,7 +158,7 @@ class ExternalChanges(unittest.TestCase):
             ring.anel("verify", ring.data).check_returncode()
 
     def test_any_other_change_ends_the_health_of_an_idle_ring(self):
-        for deed in cut(100), os.remove, replace, edit_start:
+        for deed in replace, edit_start:
             with self.subTest(deed), Ring(BINARIES, nodes=1) as ring:
                 ring.wait_healthy()
                 self.push(ring, 20)

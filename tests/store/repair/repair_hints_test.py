@@ -23,17 +23,19 @@ DAMAGED = """output.txt output.*.txt output.*.txt.zst .anel/ledger .anel/setting
     .anel/checkpoint/* .anel/index/* .anel/words2/* .anel/manifest.* .anel/readers/* .anel/lock .anel/nodes/*
     .anel/server.key_secret .anel/server.key .anel/status.key .anel/page.token .anel/clients/* .anel/backup
     .anel/search.token .anel/last-backup .anel/verified .anel/tail/* .anel/removed/* .anel.discarded/* .anel/copies
-    .anel/source""".split()
+    .anel/source .last-check""".split()
 # So must every file in the reference, unless it is listed here.
 NOT_DAMAGED = {
     "exists only while a command runs, or after one was interrupted":
         ".output.<number>.<random> .<kind>.<random>.new .anel.update .anel.replaced .output.update "
-        ".anel.new .unfinished .anel-rotate.<key>",
+        ".anel.new .unfinished .restoring .anel-rotate.<key>",
     "is never read, or only by a reader that checks it": ".keep .anel.old-1 .anel-mirror .anel-export",
     "is written only by the off-site script, and holds no messages": ".anel/last-upload .anel/offsite-damaged .offsite",
     "only makes an erasure fail, and holds no messages": ".anel/offsite-erased",
     "exists only after an erasure, and the tests in store/erase damage it": ".anel/erased .anel/erasing .anel/erasure-records",
-    "is only shown as a warning": ".anel/backup-failures/<name>",
+    "is only shown as a warning": ".anel/backup-failures/<name> .anel.healed",
+    "has only a time, like .last-check": ".anel/last-audit .last-audit",
+    "is empty, and only a restore reads it": ".anel/opened",
     "can only let retention delete a file that is due": ".anel/may-remove",
     "belongs to a ring on several machines": ".anel/replica .anel/new-rotation .anel/founder .anel/newcomer .anel/moved "
                                              ".anel/keys .anel/key_changes/<time>.key",

@@ -50,7 +50,7 @@ class Excerpts(WithExcerpt):
         self.assertEqual([self.run_ok("read", self.excerpt, *options) for options in selections], expected)
         for sequence in 7, 16, 24:
             self.assertIn(b'"message %d"' % sequence, self.proved(sequence, self.excerpt, self.excerpt / "heads"))
-        self.assert_fails(run("verify", self.excerpt), 2, "specify --heads and --public-key")
+        self.assert_fails(run("verify", self.excerpt), 2, "only an audit can check them: no public key was found: specify --public-key")
         self.assert_fails(run("read", self.excerpt, "--reader", "hold"), 1, "omit --reader")
         self.assert_fails(run("read", self.excerpt, "--sequence", "5.."), 1, "sequences 5 to 6 cannot be read")
         (self.excerpt / "output.000003.txt").unlink()
