@@ -85,7 +85,8 @@ class Decisions:
 
     def decide_and_restore(self):
         first = len(self.backups)
-        steps = [self.erase, self.lift_limit, *[self.send, self.rotate, self.sign, self.change_key, self.change_reader, self.update, self.copy] * 2]
+        common = [self.send, self.rotate, self.sign, self.change_key, self.change_reader, self.update, self.copy]
+        steps = [self.erase, self.lift_limit, *common * 2]
         for step in [self.send, self.sign, *self.chance.sample(steps, len(steps))]:
             step()
         self.ring.stop()

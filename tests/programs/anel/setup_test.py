@@ -16,10 +16,12 @@ class Setup(ProtectedTest):
         return self.say("setup", self.data, *options, **more)
 
     def everything(self, *options, **more):
-        return self.setup("--client", "shop", "--backup", self.backup, "--sign", "clinic.example", "--retention-days", "7y", *options, **more)
+        return self.setup("--client", "shop", "--backup", self.backup, "--sign", "clinic.example", "--retention-days", "7y",
+                          *options, **more)
 
     def secrets(self):
-        return [path.read_bytes() for path in (self.top / "shop.key_secret", self.signer / "signing.key", self.data / ".anel/clients/shop.key")]
+        paths = self.top / "shop.key_secret", self.signer / "signing.key", self.data / ".anel/clients/shop.key"
+        return [path.read_bytes() for path in paths]
 
     def test_the_printed_commands_give_a_protected_log(self):
         self.ring.stop()
@@ -36,7 +38,8 @@ class Setup(ProtectedTest):
         proof = self.run_ok("prove", 1, self.data)
         self.assertIn("pay 100", self.say("verify", "--proof", "-", input=proof, env=os.environ | {"ANEL_DATA": str(self.data)}))
         self.assertIn(b"audited:", follow(update))
-        self.assertRegex(self.say("verify", self.data), f"public key: clinic.example.*, from {self.signer}/signing.key.pub\n.*\nas signed: sequence 1\n")
+        self.assertRegex(self.say("verify", self.data),
+                         f"public key: clinic.example.*, from {self.signer}/signing.key.pub\n.*\nas signed: sequence 1\n")
         wait_until(lambda: "protected: client keys, backup, signer, weekly audit\nnot protected: no off-site copy\n"
                    in self.ring.anel("status", self.data).stdout, "the status shows the protection")
         self.assertIn("retention 2555d", self.say("settings", self.data))

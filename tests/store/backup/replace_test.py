@@ -101,7 +101,8 @@ class Replacing(WithDecisions):
 
     def test_as_backed_up_brings_everything_back(self):
         self.assertIn("not kept:", self.restore(self.decide_after_a_backup(), "--as-backed-up"))
-        self.assertEqual((len(self.texts()), self.keys(), self.limits(), self.readers()), (4, ["admin", "leaked"], (1 << 20, 3), {"gone": 1}))
+        self.assertEqual((len(self.texts()), self.keys(), self.limits(), self.readers()),
+                         (4, ["admin", "leaked"], (1 << 20, 3), {"gone": 1}))
 
     def test_without_the_old_folder_the_newest_backup_decides(self):
         monday = self.decide_after_a_backup()
@@ -142,7 +143,8 @@ class Replacing(WithDecisions):
             self.ring.rotate()
         self.say("settings", self.data, "--retention-bytes", "1M")
         monday = self.daily()
-        self.assertIn("with 2 messages that the restored one lacks (sequences 1 to 2)", self.restore(monday, "--retention-bytes", "64K"))
+        self.assertIn("with 2 messages that the restored one lacks (sequences 1 to 2)",
+                      self.restore(monday, "--retention-bytes", "64K"))
         shutil.rmtree(self.data)
         self.assertIn("the log has the size limit of 1MiB and no age limit. If you lifted", self.restore(monday))
 

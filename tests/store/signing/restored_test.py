@@ -87,7 +87,8 @@ class Restored(WithLoss):
                 self.restore()
                 self.ring.start()
                 self.write("new four")
-                wait_until(lambda: not (self.heads / ".restored").exists() and head_in(self.heads / "checkpoint")[1] == 4, "it goes on")
+                wait_until(lambda: not (self.heads / ".restored").exists() and head_in(self.heads / "checkpoint")[1] == 4,
+                           "it goes on")
                 self.assertNotEqual(head_in(self.heads / "checkpoint")[0], old)
                 signer.terminate()
                 signer.wait()
@@ -125,7 +126,8 @@ class Restored(WithLoss):
     def test_a_practice_restore_touches_neither_the_signer_nor_the_backup(self):
         before = {path: path.stat().st_mtime_ns for folder in (self.signer, self.backup) for path in folder.rglob("*")}
         self.assertNotIn("signer:", self.say("restore", self.backup, self.top / "practice"))
-        self.assertEqual({path: path.stat().st_mtime_ns for folder in (self.signer, self.backup) for path in folder.rglob("*")}, before)
+        self.assertEqual({path: path.stat().st_mtime_ns for folder in (self.signer, self.backup) for path in folder.rglob("*")},
+                         before)
         self.assertFalse((self.top / "practice-signer").exists())
 
     def test_an_erasure_that_the_restore_has_kept_is_proven_by_the_old_tree(self):
@@ -168,7 +170,8 @@ class Restored(WithLoss):
         shutil.rmtree(self.data)
         self.assertIn("no remaining head proves sequence 6", self.restore())
         self.go_on()
-        self.assertRegex(self.say("verify", self.data), "as signed: sequences 1 to 5\nas signed: sequences 7 to 9\n.*\nnot verified: sequence 6: ")
+        self.assertRegex(self.say("verify", self.data),
+                         "as signed: sequences 1 to 5\nas signed: sequences 7 to 9\n.*\nnot verified: sequence 6: ")
 
     def test_a_rollback_with_other_messages_fails_the_update_and_is_not_signed_anew(self):
         self.update()
