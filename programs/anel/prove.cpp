@@ -43,7 +43,7 @@ int prove_message(const ProveFlags& flags) {
     const auto chosen = open_source(flags.where, flags.key_file);
     if (!chosen) return fail("prove", chosen.error());
     if (chosen->folder) print_notice("prove", *chosen->folder);
-    auto heads = await_head(flags.heads, {sequence}, flags.timeout_s);
+    auto heads = await_head(*chosen->source, flags.heads, {sequence}, flags.timeout_s);
     if (!heads) return fail("prove", heads.error());
     const auto proof = make_proof(*chosen->source, {std::move(heads->list), heads->covering, {sequence}});
     if (!proof) return fail("prove", proof.error().text, read_exit_code(proof.error()));

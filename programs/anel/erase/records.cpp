@@ -121,10 +121,10 @@ ReadResult<bool> prove_records(FolderReader& folder, const std::string& heads, d
         return !record.proof.empty() || !is_in_log(record, folder) || record.sequence < oldest;
     });
     if (records.empty() || heads.empty()) return records.empty();
-    static_cast<void>(await_head(heads, records.back().sequence, std::min(timeout_s, head_timeout_s)));
+    FolderSource source{folder.folders().path};
+    static_cast<void>(await_head(source, heads, records.back().sequence, std::min(timeout_s, head_timeout_s)));
     const auto list = signing::HeadList::open(heads);
     if (!list) return false;
-    FolderSource source{folder.folders().path};
     for (auto& record : records) {
         const auto head = list->covering(record.sequence).value_or(std::nullopt);
         if (!head) continue;

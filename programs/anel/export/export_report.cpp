@@ -54,7 +54,8 @@ public:
     ReadResult<void> make(const Folder& target) {
         const auto matches = ANEL_TRY(find_matches());
         if (matches.empty()) return read_failure(ReadFault::removed, "no message matches, so there is no report");
-        const auto heads = ANEL_TRY(await_head(*request_.flags.heads, matches.back(), head_timeout_s));
+        const auto heads =
+            ANEL_TRY(await_head(*request_.log.source, *request_.flags.heads, matches.back(), head_timeout_s));
         rows_.emplace(ANEL_TRY(NewFile::create(target, {.kind = "rows", .name = report_rows_name})));
         proofs_.emplace(ANEL_TRY(NewFile::create(target, {.kind = "proofs", .name = report_proofs_name})));
         ANEL_TRY(rows_->append({as_bytes(csv_header(request_.columns))}));

@@ -77,6 +77,17 @@ class Restored(WithLoss):
         self.say(*check, input=proof.replace(b"restored 3", b"restored 5"), code=1)
         self.assertIn("withdrawn", self.say("prove", "--from", self.late, self.data, code=1))
 
+    def test_a_proof_waits_for_the_signer_instead_of_using_a_withdrawn_head(self):
+        self.restore()
+        self.ring.start()
+        self.write("new four")
+        self.say("prove", 1, self.data)
+        for sequence in 2, 4:
+            self.assertIn("anel sign has not reached it yet", self.say("prove", sequence, self.data, "--timeout", 0, code=1))
+        waiting = self.start("prove", 4, self.data, "--timeout", 600)
+        self.sign()
+        self.assertIn(head_in(self.heads / "checkpoint")[0], waiting.communicate()[0].decode())
+
     def test_a_running_signer_goes_on_through_a_folder_and_through_a_feed(self):
         for where in self.data, self.ring.feed(0):
             with self.subTest(where):
