@@ -175,7 +175,16 @@ pushes "after a crash of the PULL command"
 
 survives "output.txt was replaced" edit_output
 grep -rq "my note" "$ANEL_SHARED_DATA/.anel.discarded" || fail "the note is not saved"
-survives "output.txt was deleted" rm "$output"
+
+# Missing text needs no restart: the nodes write it again, and warn.
+cp "$output" "$stage/before.txt"
+rm "$output"
+wait_until "$healthy_within" "the nodes do not write a deleted output.txt again" \
+    cmp -s -n "$(stat -c %s "$stage/before.txt")" "$stage/before.txt" "$output"
+pushes "after output.txt was deleted"
+wait_until "$healthy_within" "not all nodes accept messages after healing" is_whole
+grep -q "written again from the journal" <(inside cluster_sync_1 anel status 2>&1) || fail "the status does not warn of the healing"
+[ "$(state '{{.State.Running}} {{.RestartCount}}' "${nodes[@]}" | sort -u)" = "true 0" ] || fail "a node has exited to heal"
 
 # A copy is adopted, which begins a new journal. So an emptied file then needs a decision, and gets one command.
 down
