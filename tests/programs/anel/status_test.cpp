@@ -63,7 +63,8 @@ BOOST_AUTO_TEST_CASE(a_warning_marks_the_ring_as_degraded_but_leaves_its_nodes_i
     BOOST_TEST((health_of({warning}) == Health::degraded));
     BOOST_TEST(is_serving(warning));
     const auto table = table_of({warning, warning});
-    BOOST_TEST(table.size() == 5U);
+    BOOST_TEST_REQUIRE(table.size() == 6U);
+    BOOST_TEST(table[4].starts_with("not protected: "));
     BOOST_TEST(table.back() == "warning: a:1: a copy is missing");
 }
 
