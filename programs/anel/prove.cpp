@@ -10,7 +10,6 @@
 #include "programs/anel/commands.hpp"
 #include "programs/anel/support/await_head.hpp"
 #include "programs/anel/support/chosen_source.hpp"
-#include "programs/anel/support/read_exit_code.hpp"
 #include "programs/anel/support/signer_files.hpp"
 #include "programs/anel/support/this_machine.hpp"
 #include "programs/shared/cli/console.hpp"

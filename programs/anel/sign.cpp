@@ -13,7 +13,6 @@
 #include "common/reading/named_reader.hpp"
 #include "programs/anel/commands.hpp"
 #include "programs/anel/support/chosen_source.hpp"
-#include "programs/anel/support/read_exit_code.hpp"
 #include "programs/anel/support/signer_files.hpp"
 #include "programs/anel/support/this_machine.hpp"
 #include "programs/shared/cli/console.hpp"

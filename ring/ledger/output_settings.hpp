@@ -70,7 +70,7 @@ Result<void> replace_settings(const Folders& folders, const OutputSettings& sett
 /// Fails like seed_settings().
 Result<void> copy_settings(const Folders& from, const Folders& to);
 
-/// Exists while a replica has not shared a new rotation policy with the other machines (shared_rotation.hpp).
+/// Exists while a replica has not shared a new rotation policy with the other machines (replicated_backend.cpp).
 [[nodiscard]] inline Marker unshared_rotation(const Folders& folders) { return {folders.anel, "new-rotation"}; }
 
 }  // namespace anel

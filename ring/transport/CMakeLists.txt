@@ -1,6 +1,6 @@
 # Translates between ZeroMQ sockets and the core's inputs and actions.
 add_library(ring_transport STATIC
-  client_keys.cpp client_port.cpp metrics_asker.cpp frames.cpp links.cpp own_host.cpp
+  client_keys.cpp metrics_asker.cpp frames.cpp links.cpp own_host.cpp
   peers.cpp ring_network.cpp sockets.cpp transport.cpp zap_handler.cpp
   guard/gate.cpp guard/guard.cpp guard/guarded_port.cpp guard/outbox.cpp guard/public_port.cpp guard/refusal_log.cpp
   wire/codec.cpp wire/wire.cpp)

@@ -33,7 +33,7 @@ struct Engine {
     std::unique_ptr<ReplicatedLog> log;
     std::unique_ptr<NodeRegister> nodes;
     std::unique_ptr<SharedValue> keys;      ///< the client keys (store/keys/shared_key_files.hpp)
-    std::unique_ptr<SharedValue> rotation;  ///< the rotation policy (shared_rotation.hpp)
+    std::unique_ptr<SharedValue> rotation;  ///< the rotation policy (replicated_backend.cpp)
     std::unique_ptr<SharedValue> readers;   ///< the locations of named readers (reader_homes.hpp)
     std::unique_ptr<SharedValue> deleted;   ///< which folders have deleted messages (deletion_mark.hpp)
     std::shared_ptr<Warnings> warnings;

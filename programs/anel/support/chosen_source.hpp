@@ -7,12 +7,22 @@
 #include <string>
 #include <vector>
 
+#include "common/reading/source.hpp"
 #include "programs/anel/support/retrying_source.hpp"
 #include "programs/shared/cli/command.hpp"
+#include "programs/shared/cli/console.hpp"
 
 namespace anel::client {
-class FeedSource;
+
+/// Maps a read error to an exit code.
+[[nodiscard]] inline int read_exit_code(const ReadError& error) {
+    constexpr int exit_no_feed = 4;
+    if (error.fault == ReadFault::unreachable) return exit_no_feed;
+    return error.fault == ReadFault::no_ledger ? exit_usage : exit_incomplete;
 }
+
+class FeedSource;
+}  // namespace anel::client
 
 namespace anel::command {
 

@@ -7,6 +7,7 @@
 #include <zmq.hpp>
 
 #include <atomic>
+#include <cstdint>
 #include <filesystem>
 #include <functional>
 #include <future>
@@ -22,11 +23,24 @@
 #include "common/os/keyless_access.hpp"
 #include "common/reading/cursor.hpp"
 #include "common/reading/source.hpp"
-#include "programs/aneld/feed/feed_metrics.hpp"
 #include "ring/transport/client_keys.hpp"
 #include "ring/transport/guard/guard.hpp"
 
 namespace anel {
+
+/// The feed's metrics. The feed's thread updates them, and other threads read them. Each is a separate atomic, so they do
+/// not form a consistent snapshot.
+struct FeedMetrics {
+    using Metric = std::atomic<std::uint64_t>;
+    Metric connections{0};  ///< open reader connections
+    Metric waiting{0};      ///< requests currently waiting for messages
+    Metric round{0};        ///< the last round that is available to readers
+    Metric answers{0};      ///< responses that contained messages
+    Metric bytes{0};        ///< total bytes of output sent to readers
+    Metric refused{0};      ///< requests that were refused for any reason
+    Metric malformed{0};    ///< invalid requests (too many frames, or no envelope delimiter)
+    Metric dropped{0};      ///< responses dropped because the reader had disconnected
+};
 
 // A reader's cursor can be past the end of this replica for two reasons: the replica is lagging, or all replicas were
 // restored to an older state. This class queries the replicated log to distinguish the two cases.

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "common/os/synchronized.hpp"
-#include "programs/aneld/feed/feed_metrics.hpp"
+#include "programs/aneld/feed/output_feed.hpp"
 #include "programs/aneld/monitoring/cluster_health.hpp"
 #include "programs/aneld/monitoring/report.hpp"
 #include "programs/shared/reported_status.hpp"

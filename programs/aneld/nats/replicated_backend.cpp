@@ -5,13 +5,17 @@
 #include <future>
 
 #include "common/base/try.hpp"
+#include "common/files/io/file_lock.hpp"
+#include "common/files/io/retry.hpp"
 #include "common/os/log.hpp"
 #include "common/os/periodic_thread.hpp"
 #include "common/os/worker.hpp"
 #include "common/protocol/endpoint.hpp"
+#include "common/text/lines.hpp"
 #include "programs/aneld/nats/health_monitor.hpp"
 #include "programs/aneld/run_node.hpp"
 #include "programs/shared/settings/own_address.hpp"
+#include "ring/ledger/output_settings.hpp"
 #include "ring/ledger/register_files.hpp"
 #include "store/replication/engine.hpp"
 #include "store/replication/log/log_ledger.hpp"
@@ -21,10 +25,51 @@
 #include "store/replication/shared/deletion_mark.hpp"
 #include "store/replication/shared/key_sync.hpp"
 #include "store/replication/shared/reader_homes.hpp"
-#include "store/replication/shared/shared_rotation.hpp"
+#include "store/replication/shared/shared_value.hpp"
 
 namespace anel {
 namespace {
+
+// All replicas have the same output files, so the ring has a single rotation policy, which the engine stores.
+//
+// `anel settings` changes the policy in one folder and creates the `new_rotation` marker. That folder's node publishes
+// the policy when it restarts, and the other nodes adopt it when they restart. Until then, files are rotated according
+// to the policy of whichever node holds the token, which is harmless.
+
+std::string rotation_text(const OutputRotation& rotation) {
+    return std::format("{} {} {}", rotation.bytes, rotation.seconds, rotation.seconds_min);
+}
+
+std::optional<OutputRotation> parse_rotation(std::string_view text) {
+    const auto bytes = parse_number(take_until(' ', text));
+    const auto seconds = parse_number<std::uint32_t>(take_until(' ', text));
+    const auto seconds_min = parse_number<std::uint32_t>(take_until(' ', text));
+    if (!bytes || !seconds || !seconds_min) return std::nullopt;
+    return OutputRotation{*bytes, *seconds, *seconds_min};
+}
+
+/// Copies the ring's rotation policy to this folder. If the ring has no policy yet, or the folder has the
+/// `new_rotation` marker, publishes the folder's policy instead. Fails with `unreachable` if the servers do not
+/// respond or the policy keeps changing, or like read_settings() or replace_settings().
+Result<void> share_rotation(SharedValue& value, const Folders& folders) {
+    const auto lock = ANEL_TRY(lock_out_other_writers(folders.anel));
+    const auto own = ANEL_TRY(read_settings(folders));
+    const bool is_new = ANEL_TRY(unshared_rotation(folders).exists());
+    return retry_on_race(
+        [&]() -> Result<void> {
+            const auto seen = ANEL_TRY(value.read());
+            const auto of_ring = parse_rotation(seen.text);
+            auto agreed = own;
+            if (of_ring && !is_new && of_ring != own.rotation_in_force()) agreed.rotation = *of_ring;
+            // This folder's retention limits may require a different rotation size or interval from the ring's.
+            const auto wanted = agreed.rotation_in_force();
+            if (wanted != of_ring && !ANEL_TRY(value.replace(seen.position, rotation_text(wanted))))
+                return try_again("the ring's rotation settings change faster than they can be read");
+            if (agreed != own) ANEL_TRY(replace_settings(folders, agreed));
+            return unshared_rotation(folders).remove();
+        },
+        [](const Error& last) { return failure(ErrorCode::unreachable, last.cause); });
+}
 
 /// Fetches the ring's rotation policy from the servers, or uses the one in the local folder if they do not respond.
 /// This is safe, because the policy only affects where the output is split into files.

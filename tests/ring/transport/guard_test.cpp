@@ -6,9 +6,9 @@
 #include <format>
 #include <thread>
 
-#include "ring/transport/client_port.hpp"
 #include "ring/transport/frames.hpp"
 #include "ring/transport/key_pair.hpp"
+#include "ring/transport/transport.hpp"
 #include "tests/ring/transport/tcp_connect.hpp"
 #include "tests/support/wait_until.hpp"
 

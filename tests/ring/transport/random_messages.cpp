@@ -2,7 +2,7 @@
 
 #include <cstdlib>
 
-#include "ring/transport/wire/fields.hpp"
+#include "ring/transport/wire/wire.hpp"
 
 namespace anel::test {
 

@@ -11,15 +11,27 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <format>
+#include <system_error>
 #include <tuple>
 
-#include "client/src/target_of_links.hpp"
 #include "common/files/users/path_walk.hpp"
 #include "programs/anel/send/follow/log_names.hpp"
 
 namespace anel::command {
 namespace {
+
+/// Follows symbolic links, even if their target does not exist yet.
+[[nodiscard]] std::filesystem::path target_of_links(std::filesystem::path path) {
+    constexpr int links_max = 40;  // as in Linux
+    std::error_code no_link;
+    for (int links = 0; links < links_max && !no_link; ++links) {
+        const auto target = std::filesystem::read_symlink(path, no_link);
+        if (!no_link) path = path.parent_path() / target;
+    }
+    return path;
+}
 
 std::uint64_t nanoseconds_of(const statx_timestamp& time) {
     return static_cast<std::uint64_t>(time.tv_sec) * 1'000'000'000U + time.tv_nsec;
@@ -144,7 +156,7 @@ void LogFolders::find_folders(LogListing& listing) {
     folders_.clear();
     // If the log is a symbolic link, its rotated files appear next to the link's target.
     const auto add_target = [&](const std::filesystem::path& link) {
-        const auto target = client::target_of_links(link);
+        const auto target = target_of_links(link);
         if (target != link) folders_[target.parent_path()].push_back({target.filename().string(), false, link});
     };
     for (std::filesystem::path given : names_) {
