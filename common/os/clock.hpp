@@ -14,5 +14,8 @@ namespace anel {
     const auto wall = std::chrono::system_clock::now().time_since_epoch();
     return {steady_now(), std::chrono::duration_cast<Duration>(wall).count()};
 }
+[[nodiscard]] inline std::chrono::sys_seconds seconds_now() {
+    return std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+}
 
 }  // namespace anel

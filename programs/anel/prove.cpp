@@ -70,6 +70,12 @@ int prove_consistency(const ProveFlags& flags) {
                                 plural(head->size, "message"), flags.from, why),
                     exit_incomplete);
     };
+    if (signing::read_restored(flags.heads, nullptr).value_or(std::nullopt)) {
+        const auto chosen = open_source(flags.where, flags.key_file);
+        if (!chosen) return fail("prove", chosen.error());
+        if (head->last() > end_of_pending_restore(*chosen->source, flags.heads).value_or(head->last()))
+            return refuse("a restore has withdrawn that head; start anel sign, which records that");
+    }
     const auto restores = signing::read_restores(flags.heads, nullptr);
     if (!restores) return fail("prove", restores.error());
     const signing::Lineage lineage{*restores, head->origin};
@@ -102,7 +108,7 @@ int prove_consistency(const ProveFlags& flags) {
 
 int run_prove(ProveFlags flags) {
     if (!flags.from.empty() && !flags.sequence.empty()) flags.where.insert(flags.where.begin(), flags.sequence);
-    const auto heads = flags.heads.empty() ? require_heads(folder_named(flags.where)) : flags.heads;
+    const auto heads = require_heads(folder_named(flags.where), flags.heads);
     if (!heads) return fail("prove", heads.error());
     flags.heads = *heads;
     return flags.from.empty() ? prove_message(flags) : prove_consistency(flags);

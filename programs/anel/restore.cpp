@@ -65,14 +65,13 @@ std::optional<signing::RestoreAudit> find_signer(const RestoreFlags& flags, std:
             return std::nullopt;
         }
     }
-    return signing::RestoreAudit{heads, of_backup,
-                                 signing::PublicKey::parse(find_public_key(flags.folder).value_or(FoundKey{}).text)};
+    return signing::RestoreAudit{heads, of_backup, find_public_key(flags.folder).value_or(FoundKey{}).key};
 }
 
 /// The restore may lose the record of an erasure, and only the old folder can prove that one.
 void prove_erasures(const RestoreFlags& flags) {
     if (!flags.yes || flags.as_backed_up || flags.replica) return;
-    const auto heads = flags.heads.empty() ? require_heads(flags.folder).value_or("") : flags.heads;
+    const auto heads = require_heads(flags.folder, flags.heads).value_or("");
     const auto locked = DataFolder::open(flags.folder, Intent::replace);
     FolderReader reader{flags.folder};
     if (locked && locked->kind() == FolderKind::live && reader.refresh())
@@ -127,6 +126,10 @@ void print_decisions(const RestoreReport& report, const RestoreFlags& flags) {
         std::print(
             "the ring stays closed, although its last key was removed with --open: create a key, or remove "
             ".anel/clients\n");
+    if (kept.was_closed)
+        std::print(
+            "the ring stays closed, although the backup needed no keys: give each client one with anel key new, or "
+            "remove .anel/clients\n");
     for (const auto& reason : kept.erased_lost) {
         std::print(
             "an erasure{} named messages that are lost now; repeat it with anel erase once the senders have caught "
@@ -204,9 +207,7 @@ void print_reservations(const RestoreReport& report, const RestoreFlags& flags) 
 }
 
 int run_restore(const RestoreFlags& flags) {
-    Values given;
-    if (!flags.retention_bytes.empty()) given["retention_bytes"] = flags.retention_bytes;
-    const auto limits = with_values({}, {"flag", given});
+    const auto limits = with_values({}, {"flag", limit_flags("", flags.retention_bytes)});
     if (!limits) return fail("restore", limits.error());
     const auto mode = prepare_package_modes(flags.folder);
     keep_others_out_like(flags.backup);
@@ -259,8 +260,6 @@ int run_restore(const RestoreFlags& flags) {
     if (report->is_of_replica)
         std::print("This is a standalone ring. To rejoin a ring on several machines, use --replica instead.\n");
     if (!report->kept || !report->kept->has_newest_keys) print_restored_keys(flags.folder);
-    if (report->was_other_log && open_key_folders(flags.folder).and_then(keys_are_needed) == false)
-        std::print("The restored ring needs no keys; to close it, run anel key new before you start the nodes.\n");
     return report_problems(*report);
 }
 

@@ -159,12 +159,7 @@ private:
         return {};
     }
 
-    [[nodiscard]] Values limit_values() const {
-        Values values;
-        if (!flags_.retention_days.empty()) values["retention_days"] = flags_.retention_days;
-        if (!flags_.retention_bytes.empty()) values["retention_bytes"] = flags_.retention_bytes;
-        return values;
-    }
+    [[nodiscard]] Values limit_values() const { return limit_flags(flags_.retention_days, flags_.retention_bytes); }
 
     /// Returns what needs --yes.
     Result<Words> find_risks() {

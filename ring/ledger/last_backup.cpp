@@ -9,9 +9,9 @@
 
 namespace anel {
 
-Result<void> write_backup_time(const Folders& folders, const char* name, std::chrono::sys_seconds time,
+Result<void> write_backup_time(const Folder& folder, const char* name, std::chrono::sys_seconds time,
                                const std::optional<IndexEntry>& last) {
-    auto file = ANEL_TRY(NewFile::create(folders.anel, {.kind = name}));
+    auto file = ANEL_TRY(NewFile::create(folder, {.kind = name}));
     ANEL_TRY(file.append({as_bytes(std::format("{}\n", time.time_since_epoch().count()))}));
     if (last) {
         ANEL_TRY(
@@ -35,8 +35,8 @@ std::optional<IndexEntry> read_backup_end(const Folders& folders) {
     return fields && last.crc == crc_of_entry(last) ? std::optional{last} : std::nullopt;
 }
 
-std::optional<std::chrono::sys_seconds> read_backup_time(const Folders& folders, const char* name) {
-    const auto file = folders.anel.open_file(name, O_RDONLY | O_NONBLOCK);
+std::optional<std::chrono::sys_seconds> read_backup_time(const Folder& folder, const char* name) {
+    const auto file = folder.open_file(name, O_RDONLY | O_NONBLOCK);
     if (!file || !file->valid()) return std::nullopt;
     Bytes line(18);  // read at most 18 digits, so that the value fits in an int64
     line.resize(file->read(line, 0).value_or(0));
@@ -46,9 +46,9 @@ std::optional<std::chrono::sys_seconds> read_backup_time(const Folders& folders,
     return std::chrono::sys_seconds{std::chrono::seconds{*seconds}};
 }
 
-std::optional<std::chrono::seconds> age_of_backup(const Folders& folders, const char* name,
+std::optional<std::chrono::seconds> age_of_backup(const Folder& folder, const char* name,
                                                   std::chrono::sys_seconds now) {
-    const auto time = read_backup_time(folders, name);
+    const auto time = read_backup_time(folder, name);
     return time ? std::optional{std::chrono::abs(now - *time)} : std::nullopt;
 }
 

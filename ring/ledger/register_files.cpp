@@ -32,8 +32,9 @@ constexpr std::chrono::milliseconds lock_retry_interval{5};
 constexpr std::size_t file_bytes = 512;
 constexpr auto beats_name = "beat";
 constexpr off_t beat_bytes_max = 4096;
+constexpr std::string_view left_word = "left ";
 
-std::string left_line(Incarnation incarnation) { return std::format("left {:016x}\n", incarnation.value); }
+std::string left_line(Incarnation incarnation) { return std::format("{}{:016x}\n", left_word, incarnation.value); }
 
 /// Whether a node holds the lock. Only write locks count, so a process with read-only access cannot pose as a node.
 bool is_locked(const File& entry) { return is_write_locked(entry, whole_file); }
@@ -100,6 +101,19 @@ Registrations RegisterFiles::living_in(const std::filesystem::path& folder) {
     RegisterFiles all;
     all.folder_ = open_register(folder);
     return all.folder_.valid() ? all.refresh() : Registrations{};
+}
+
+bool RegisterFiles::all_have_left(const std::filesystem::path& folder) {
+    const auto nodes = open_register(folder);
+    bool has_entry = false;
+    for (NodeId node{0}; nodes.valid() && node.value < limits::nodes_max; node = node.next()) {
+        const auto entry = open_entry(nodes, node);
+        if (!entry.valid()) continue;
+        Bytes word(left_word.size());
+        if (!entry.read(word, 0) || as_text(word) != left_word) return false;
+        has_entry = true;
+    }
+    return has_entry;
 }
 
 Result<Registrations> RegisterFiles::living_at(const Folder& anel) {

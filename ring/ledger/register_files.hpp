@@ -42,6 +42,8 @@ public:
     static Result<Registrations> living_at(const Folder& anel);
     /// Whether any process holds a node id in this folder, even if it has not registered yet.
     [[nodiscard]] static bool has_node(const std::filesystem::path& folder);
+    /// Whether nodes have run in this folder, and the last one with each id has left gracefully.
+    [[nodiscard]] static bool all_have_left(const std::filesystem::path& folder);
 
     Result<NodeId> take_id(std::optional<NodeId> wanted) override;
     Result<void> register_node(const Registration& own) override;

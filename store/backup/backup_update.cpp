@@ -294,10 +294,10 @@ bool has_all_files(const Folders& source, const LedgerSnapshot& backup, const Ba
 
 /// Records the times from which a restored ring computes the age of its last backup and upload.
 Result<bool> renew_times(const Folders& from, const Folders& backup) {
-    const auto uploaded = read_backup_time(from, last_upload_file);
-    if (uploaded != read_backup_time(backup, last_upload_file)) {
+    const auto uploaded = read_backup_time(from.anel, last_upload_file);
+    if (uploaded != read_backup_time(backup.anel, last_upload_file)) {
         if (!uploaded) return false;
-        ANEL_TRY(write_backup_time(backup, last_upload_file, *uploaded));
+        ANEL_TRY(write_backup_time(backup.anel, last_upload_file, *uploaded));
     }
     return backup.anel.touch(verified_marker).has_value();
 }

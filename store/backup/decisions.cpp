@@ -80,6 +80,8 @@ public:
             ANEL_TRY(take_readers(source));
             note_limits(source);
         }
+        kept_.was_closed = places.replaces_closed_log && !ANEL_TRY(keys_are_needed(to_));
+        if (kept_.was_closed) ANEL_TRY(close_ring());
         ANEL_TRY(write_erasure(to_, erased_list_name, {listed_}));
         if (kept_.limits) {
             settings_.retention = *kept_.limits;
@@ -169,7 +171,7 @@ private:
         }
         static_cast<void>(copy_backup_failures(from, to_));
         for (const auto* name : {last_upload_file, last_audit_file}) {
-            if (const auto time = read_backup_time(from, name)) ANEL_TRY(write_backup_time(to_, name, *time));
+            if (const auto time = read_backup_time(from.anel, name)) ANEL_TRY(write_backup_time(to_.anel, name, *time));
         }
         if (const auto word = read_key_file(from.anel, offsite_erased_name).value_or(""); !word.empty())
             ANEL_TRY(replace_file(to_.anel, offsite_erased_name, word));
@@ -206,6 +208,13 @@ private:
         return {};
     }
 
+    /// An empty `clients` closes the ring only together with a key pair.
+    Result<void> close_ring() {
+        ANEL_TRY(make_folder(to_, to_.anel, clients_folder));
+        ANEL_TRY(server_certificate(to_));
+        return {};
+    }
+
     Result<void> take_keys(const Source& source) {
         const auto& from = source.folders;
         const auto is_closed = keys_are_needed(from);
@@ -226,8 +235,7 @@ private:
             const auto folder = ANEL_TRY(make_folder(to_, to_.anel, clients_folder));
             for (const auto* name : {server_secret, server_public}) ANEL_TRY(take_key(source, name, to_.anel));
             for (const auto& name : *clients) ANEL_TRY(take_key(source, path_of_key(name), folder));
-            // An empty `clients` closes the ring only together with a key pair.
-            if (!ANEL_TRY(keys_are_needed(to_))) ANEL_TRY(server_certificate(to_));
+            if (!ANEL_TRY(keys_are_needed(to_))) ANEL_TRY(close_ring());
         }
         for (const auto& name : ANEL_TRY(clients_with_keys(to_))) {
             if (!std::ranges::contains(*clients, name) && source.vouches_for(path_of_key(name)))

@@ -1,5 +1,6 @@
 // A restore brings back messages, not decisions. Erasures, keys, limits and named readers come from the data folder that it
-// replaces, and from the later backups of that folder. A damaged file decides nothing, and neither does another log.
+// replaces, and from the later backups of that folder. A damaged file decides nothing. Another log decides only that the
+// ring stays closed.
 #pragma once
 
 #include <filesystem>
@@ -24,6 +25,7 @@ struct KeptDecisions {
     std::vector<std::string> revoked_keys;
     std::vector<std::string> newer_keys;
     bool stays_closed = false;              ///< the newest place needs no keys, but the backup does
+    bool was_closed = false;                ///< only the replaced log of another ring needed keys, so no client has one
     std::optional<RetentionLimits> limits;  ///< set if they are more generous than the backup's
     RetentionLimits limits_in_force;
     std::vector<std::string> readers;  ///< those that were added, moved or removed
@@ -34,6 +36,7 @@ struct DecisionSources {
     DataFolder backup;                     ///< the one that was restored
     std::optional<DataFolder> old_folder;  ///< with its `.anel` open
     std::vector<DataFolder> other_backups;
+    bool replaces_closed_log = false;  ///< the folder has another log now, which needs keys
 };
 
 /// Applies keys, limits and named readers to a restored folder, and adds erasures to its list. The caller erases the text.

@@ -19,6 +19,7 @@
 #include "store/backup/backup_steps.hpp"
 #include "store/backup/claim.hpp"
 #include "store/backup/set_aside.hpp"
+#include "store/keys/key_files.hpp"
 #include "store/read/copy_list.hpp"
 #include "store/read/erased_list.hpp"
 #include "store/read/erased_text.hpp"
@@ -329,9 +330,9 @@ private:
             if (const auto earlier = DataFolder::open(path, Intent::inspect); earlier && is_of_log(*earlier, ledger))
                 old = *earlier;
         }
-        if (keeps)
-            report.kept =
-                ANEL_TRY(keep_decisions(folder_.path, {backup_, old, other_backups_}).transform_error(as_error));
+        const DecisionSources sources{backup_, old, other_backups_,
+                                      report.was_other_log && keys_are_needed(*old_) == true};
+        if (keeps) report.kept = ANEL_TRY(keep_decisions(folder_.path, sources).transform_error(as_error));
         FolderReader earlier{options_.folder};
         if (const auto bounds = old_ ? earlier.find({}) : read_failure(ReadFault::no_ledger, "")) {
             const auto kept =

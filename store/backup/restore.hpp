@@ -41,7 +41,7 @@ struct RestoreReport : RepairReport {
     SequenceSet unerased;              ///< messages that were erased in the original, but not in the backup
     Sequence first_sequence;           ///< the oldest message in the restored folder
     std::optional<KeptDecisions> kept;
-    std::optional<signing::SignerOutlook> signer;
+    std::optional<signing::Continuation> signer;
     std::filesystem::path earlier;  ///< where the folder's earlier log is, if it had one
     bool was_other_log = false;
     SequenceSet lost;  ///< the messages of that log that the restored one lacks, as far as known

@@ -6,12 +6,14 @@
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/io/env.hpp"
+#include "common/os/clock.hpp"
 #include "common/os/log.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/last_backup.hpp"
 #include "ring/ledger/output/discarded_text.hpp"
 #include "ring/ledger/output/output_writer.hpp"
 #include "ring/ledger/output/text_state.hpp"
+#include "ring/ledger/register_files.hpp"
 #include "ring/ledger/snapshot.hpp"
 #include "store/keys/key_files.hpp"
 #include "store/read/reader_names.hpp"
@@ -203,9 +205,10 @@ TextHealer::TextHealer(std::filesystem::path folder) : folder_{std::move(folder)
         const auto snapshot = ANEL_TRY(LedgerSnapshot::take(std::move(ledger)));
         const auto last = ANEL_TRY(snapshot.last_entry());
         const auto size = ANEL_TRY(snapshot.output().size());
-        if (!last || size >= last->output_offset || size < certain || snapshot.is_after_reboot() ||
-            !lacks_only_text(folder_))
-            return {};
+        if (!last) return {};
+        // A node that has crashed may not have written the last round.
+        const auto written = RegisterFiles::all_have_left(folder_) ? last->output_end() : last->output_offset;
+        if (size >= written || size < certain || snapshot.is_after_reboot() || !lacks_only_text(folder_)) return {};
         return snapshot.folders().data.open_or_create(healed_name).and_then(record_repair);
     };
     static_cast<void>(note_truncation());  // the node reports any error itself
@@ -213,8 +216,8 @@ TextHealer::TextHealer(std::filesystem::path folder) : folder_{std::move(folder)
 }
 
 Result<void> TextHealer::record_repair(const File& record) {
-    const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
-    return record.write_durably(as_bytes(std::format("{}\n", now.time_since_epoch().count())), 0, "healed.write");
+    return record.write_durably(as_bytes(std::format("{}\n", seconds_now().time_since_epoch().count())), 0,
+                                "healed.write");
 }
 
 std::int64_t TextHealer::last_healed() const {

@@ -2,6 +2,7 @@
 
 #include <format>
 
+#include "common/os/clock.hpp"
 #include "common/os/log.hpp"
 #include "ring/ledger/check_start.hpp"
 #include "ring/ledger/last_backup.hpp"
@@ -69,10 +70,10 @@ Result<std::string> OutputCheck::find_fault() {
 
 Result<void> FolderHealth::inspect(const Folders& folders, Inventory& inventory, FolderReport& report) {
     using enum WarningCode;
-    const auto wall_time = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
-    report.backup_age = age_of_backup(folders, last_backup_file, wall_time);
-    report.audit_age = age_of_backup(folders, last_audit_file, wall_time);
-    report.upload_age = age_of_backup(folders, last_upload_file, wall_time);
+    const auto wall_time = seconds_now();
+    report.backup_age = age_of_backup(folders.anel, last_backup_file, wall_time);
+    report.audit_age = age_of_backup(folders.anel, last_audit_file, wall_time);
+    report.upload_age = age_of_backup(folders.anel, last_upload_file, wall_time);
     report.settings = ANEL_TRY(read_settings(folders));
     report.readers = ANEL_TRY(list_readers(folders));
     if (steady_now() >= check_messages_at_) {
@@ -86,8 +87,7 @@ Result<void> FolderHealth::inspect(const Folders& folders, Inventory& inventory,
 
     for (const auto& text : check_settings_(report.settings)) report.warn(settings, text);
     if (!output_fault_.empty()) report.warn(output_changed, output_fault_);
-    if (const auto age = age_of_backup({folders.path, {}, folders.data}, healed_name, wall_time);
-        age && *age < std::chrono::days{1}) {
+    if (const auto age = age_of_backup(folders.data, healed_name, wall_time); age && *age < std::chrono::days{1}) {
         report.warn(
             output_healed,
             std::format(

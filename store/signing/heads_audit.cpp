@@ -452,7 +452,9 @@ Result<HeadsReport> audit_heads(const std::filesystem::path& folder, const std::
              true});
         return of_heads;
     }
-    if (!report->differing.empty() && reader.refresh() && awaits_signer(heads, reader.identity().id))
+    report->is_restore_pending =
+        !report->differing.empty() && reader.refresh() && awaits_signer(heads, reader.identity().id);
+    if (report->is_restore_pending)
         report->differing.back().why += "; the log was restored, so start anel sign, which records that";
     report->set_resigned_apart();
     const auto strays = find_stray_text(folder, reader);

@@ -53,8 +53,9 @@ struct HeadsReport {
     std::vector<std::string> strays;
     std::vector<std::string> unreadable;  ///< errors for the files of an excerpt that cannot be read to their end
     std::vector<RecordedErasure> erasures;
-    SequenceSet unrecorded;      ///< erased messages that no signed record names
-    bool awaits_signer = false;  ///< the folder claims that their records exist, and only lack a signature
+    SequenceSet unrecorded;           ///< erased messages that no signed record names
+    bool awaits_signer = false;       ///< the folder claims that their records exist, and only lack a signature
+    bool is_restore_pending = false;  ///< messages differ, and the signer has yet to record a restore
     bool allows_unrecorded = false;
     bool is_of_excerpt = false;
     /// The number of bytes of extra text before the first message and after the last message. Such text is not an

@@ -140,8 +140,8 @@ bool awaits_signer(const std::filesystem::path& heads, LedgerId ledger) {
     return restored && restored->ledger == ledger;
 }
 
-Result<std::optional<SignerOutlook>> tell_signer(const std::filesystem::path& folder, const RestoreAudit& audit,
-                                                 const Progress& progress) {
+Result<std::optional<Continuation>> tell_signer(const std::filesystem::path& folder, const RestoreAudit& audit,
+                                                const Progress& progress) {
     const PublicKey* key = audit.key ? &*audit.key : nullptr;
     auto [files, lineage] = ANEL_TRY(find_heads(audit.heads, key));
     const auto of_backup = ANEL_TRY(find_heads(audit.heads_of_backup, key));
@@ -164,10 +164,10 @@ Result<std::optional<SignerOutlook>> tell_signer(const std::filesystem::path& fo
         if (!has_its_heads && !reader.identity().left(restore.to.ledger))
             restored.end = std::min(restored.end, restore.end);
     }
-    SignerOutlook outlook{restored.end, !signed_last || *signed_last > restored.end, {}};
+    Continuation continuation{restored.end, !signed_last || *signed_last > restored.end, {}};
     if (!are_related(lineage->newest().ledger, restored.ledger)) {
-        outlook.objection = audit.heads.string() + " has the heads of another log";
-        return outlook;
+        continuation.objection = audit.heads.string() + " has the heads of another log";
+        return continuation;
     }
 
     const auto is_withdrawn = [&](const HeadFile& file) { return file.head.last() > restored.end; };
@@ -186,21 +186,23 @@ Result<std::optional<SignerOutlook>> tell_signer(const std::filesystem::path& fo
         restored.heads.push_back({is_permanent ? file.path.parent_path().filename().string() : month, file.head, tree});
     };
     const auto report = files.empty() ? HeadsReport{} : audit_some_heads(reader, files, keep, progress);
-    outlook.objection = report ? objection_to(*report) : "the restored log cannot be audited: " + report.error().text;
-    if (!outlook.objection.empty()) return outlook;
+    continuation.objection =
+        report ? objection_to(*report) : "the restored log cannot be audited: " + report.error().text;
+    if (!continuation.objection.empty()) return continuation;
     while (!restored.heads.empty() && !restored.heads.back().tree) restored.heads.pop_back();
     const Sequence unpinned =
         restored.heads.empty() ? lineage->newest().first : restored.heads.back().head.last().next();
     if (withdrawn && unpinned <= restored.end)
         restored.whole = pinned_by_lost(restored, reader, *withdrawn, audit.old_folder);
-    if (outlook.has_new_tree && !restored.whole) outlook.unpinned = SequenceSet::all().within(unpinned, restored.end);
+    if (continuation.has_new_tree && !restored.whole)
+        continuation.unpinned = SequenceSet::all().within(unpinned, restored.end);
     const bool was_behind = !of_backup.files.empty() && of_backup.files.back().head.last() > reader.end() &&
                             of_backup.files.back().path.filename() == head_ahead_name;
-    if (was_behind && !outlook.unpinned.empty()) {
-        outlook.objection =
+    if (was_behind && !continuation.unpinned.empty()) {
+        continuation.objection =
             std::format("the data folder had already lost signed messages when it was backed up, so {} may be forged",
-                        outlook.unpinned.text());
-        return outlook;
+                        continuation.unpinned.text());
+        return continuation;
     }
 
     ANEL_TRY(add_target_folder(audit.heads));
@@ -211,7 +213,7 @@ Result<std::optional<SignerOutlook>> tell_signer(const std::filesystem::path& fo
     ANEL_TRY(file.append({as_bytes(restored_text(restored))}));
     ANEL_TRY(file.let_all_read());  // the signer is another user, and our umask is that of the log
     ANEL_TRY(file.replace(restored_name));
-    return outlook;
+    return continuation;
 }
 
 }  // namespace anel::signing

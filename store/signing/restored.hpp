@@ -39,7 +39,7 @@ Result<std::optional<Restored>> read_restored(const std::filesystem::path& heads
 /// Whether the signer has yet to learn of the restore that began this ledger.
 [[nodiscard]] bool awaits_signer(const std::filesystem::path& heads, LedgerId ledger);
 
-struct SignerOutlook {
+struct Continuation {
     Sequence end;            ///< the last restored message that the signer accepts as the old tree's
     bool has_new_tree;       ///< signed messages were lost, or may have been
     std::string objection;   ///< if not empty, why the signer was not told to go on
@@ -54,7 +54,7 @@ struct RestoreAudit {
 };
 /// Audits a restored folder against the heads that it still has the messages of, and leaves `.restored` if it passes.
 /// Returns nullopt if nothing was ever signed. Fails with `disk_full`, `io_failed` or `sync_failed`, or like list_heads().
-Result<std::optional<SignerOutlook>> tell_signer(const std::filesystem::path& folder, const RestoreAudit& audit,
-                                                 const Progress& progress);
+Result<std::optional<Continuation>> tell_signer(const std::filesystem::path& folder, const RestoreAudit& audit,
+                                                const Progress& progress);
 
 }  // namespace anel::signing

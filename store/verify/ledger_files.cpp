@@ -15,13 +15,13 @@ namespace {
 
 /// Preserves the times of the last backup, audit and upload, so that their alerts still fire after a restore or adoption.
 Result<void> copy_backup_time(const Folders& from, const Folders& to) {
-    auto time = read_backup_time(from, last_backup_file);
+    auto time = read_backup_time(from.anel, last_backup_file);
     if (const auto updated = from.anel.times_of(verified_marker))
         time = std::chrono::sys_seconds{std::chrono::seconds{updated->modified_ns / 1'000'000'000}};
     for (const auto* name : {last_upload_file, last_audit_file}) {
-        if (const auto other = read_backup_time(from, name)) ANEL_TRY(write_backup_time(to, name, *other));
+        if (const auto other = read_backup_time(from.anel, name)) ANEL_TRY(write_backup_time(to.anel, name, *other));
     }
-    return time ? write_backup_time(to, last_backup_file, *time) : Result<void>{};
+    return time ? write_backup_time(to.anel, last_backup_file, *time) : Result<void>{};
 }
 
 }  // namespace

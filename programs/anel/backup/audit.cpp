@@ -5,6 +5,7 @@
 
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/users/privilege.hpp"
+#include "common/os/clock.hpp"
 #include "programs/anel/support/signer_files.hpp"
 #include "programs/anel/verify/verify.hpp"
 #include "ring/ledger/last_backup.hpp"
@@ -16,29 +17,23 @@
 namespace anel::command {
 namespace {
 
-std::chrono::sys_seconds seconds_now() {
-    return std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
-}
-
-/// Lets the functions of last_backup.hpp use the top of a folder.
-Result<Folders> top_of(const std::filesystem::path& target) {
+Result<Folder> top_of(const std::filesystem::path& target) {
     ANEL_TRY(add_target_folder(target));
-    const auto folder = ANEL_TRY(Folder::open(target));
-    return Folders{target, folder, folder};
+    return Folder::open(target);
 }
 
 }  // namespace
 
 BackupAudit::BackupAudit(std::filesystem::path folder, std::filesystem::path target, const std::string& heads)
     : folder_{std::move(folder)}, target_{std::move(target)} {
-    const auto found = heads.empty() ? require_heads(folder_) : heads;
+    const auto found = require_heads(folder_, heads);
     const auto key = find_public_key(folder_);
     const bool has_signer = callers_file_status(signer_files_of(folder_).heads) ||
                             callers_file_status(target_ / signing::heads_folder_name);
     if (!found && has_signer) why_not_ = "no new heads are copied or audited: " + found.error().message();
     else if (found && !key) why_not_ = "not audited: " + key.error().cause;
     heads_ = found.value_or("");
-    key_ = signing::PublicKey::parse(key.value_or(FoundKey{}).text);
+    key_ = key.value_or(FoundKey{}).key;
     const auto opened = DataFolder::open(folder_, Intent::inspect);
     const auto ledger = opened && opened->anel.valid() ? LedgerFile::id_at(opened->anel) : std::nullopt;
     if (heads_.empty() || !ledger || signing::awaits_signer(heads_, *ledger) ||
@@ -92,7 +87,7 @@ Result<std::string> BackupAudit::find_difference(const BackupReport& report, con
 
 Result<std::string> BackupAudit::check(const BackupReport& report, const Progress& progress) const {
     const auto top = ANEL_TRY(top_of(target_));
-    for (const auto* name : {last_check_name, last_audit_name}) ANEL_TRY(Marker(top.data, name).remove());
+    for (const auto* name : {last_check_name, last_audit_name}) ANEL_TRY(Marker(top, name).remove());
     const auto found = find_difference(report, progress);
     if (!found || !found->empty()) {
         return modified_externally(
@@ -104,7 +99,7 @@ Result<std::string> BackupAudit::check(const BackupReport& report, const Progres
     if (!can_audit()) return "";
     ANEL_TRY(write_backup_time(top, last_audit_name, seconds_now()));
     if (const auto folder = DataFolder::open(folder_, Intent::commit))
-        static_cast<void>(write_backup_time(*folder, last_audit_file, seconds_now()));
+        static_cast<void>(write_backup_time(folder->anel, last_audit_file, seconds_now()));
     const auto head = signing::read_head(target_ / signing::heads_folder_name / signing::newest_head_name, nullptr);
     return std::format("audited: the data folder and the backup are as signed, up to sequence {}",
                        head ? head->last().value : 0);

@@ -111,7 +111,7 @@ void print_report(BackupReport report, const BackupFlags& flags, bool is_current
 Result<void> record_backup(const std::string& folder, std::chrono::sys_seconds begun, const BackupReport& report) {
     const auto folders = ANEL_TRY(DataFolder::open(folder, Intent::inspect));
     return folders.has_backup_files() ? Result<void>{}
-                                      : write_backup_time(folders, last_backup_file, begun, report.last_entry);
+                                      : write_backup_time(folders.anel, last_backup_file, begun, report.last_entry);
 }
 
 std::unexpected<Error> old_damage_error(const BackupReport& report, const BackupFlags& flags) {
@@ -211,13 +211,12 @@ int run_backup(BackupFlags flags) {
     if (flags.forgets != flags.target.empty())
         return fail("backup", flags.forgets ? "--forget-gone takes no TARGET" : "TARGET is required", exit_usage);
     if (flags.forgets) return forget_gone(flags);
-    const auto limits = with_values(
-        {}, {"flag", flags.retention_days.empty() ? Values{} : Values{{"retention_days", flags.retention_days}}});
+    const auto limits = with_values({}, {"flag", limit_flags(flags.retention_days, "")});
     if (!limits) return fail("backup", limits.error());
     if (const auto listed = signing::list_heads(flags.heads); !listed && !flags.heads.empty())
         return fail("backup", "--heads " + listed.error().message(), exit_usage);
     keep_others_out_like(flags.folder);
-    const auto begun = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+    const auto begun = seconds_now();
     const auto lag = why_not_current(flags.folder);
     ProgressLine progress{"backup"};
     BackupHold hold{flags.folder, flags.target};

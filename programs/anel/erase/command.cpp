@@ -360,7 +360,7 @@ private:
         }
         ANEL_TRY(search_copies());  // one may have been made meanwhile
         ANEL_TRY(record_for_backups());
-        const auto heads = flags_.heads.empty() ? require_heads(folder_).value_or("") : flags_.heads;
+        const auto heads = require_heads(folder_, flags_.heads).value_or("");
         const bool is_proved = ANEL_TRY(prove_records(reader_, heads, flags_.ring.timeout_s));
         const auto records = ANEL_TRY(read_stored_records(folders_));
         std::vector<std::string> parts{plural(wanted_here().count(), "message") + " here"};

@@ -31,8 +31,8 @@ Result<FoundKey> public_key_of(const std::filesystem::path& folder, const std::f
             return failure(ErrorCode::bad_configuration,
                            std::format("{} belongs to another user, or to the audited folder", file));
         const auto text = ANEL_TRY(signing::read_plain(file));
-        if (const auto key = signing::PublicKey::parse(text)) return FoundKey{key->text(), file};
-        if (const auto key = signing::SigningKey::parse(text)) return FoundKey{key->public_key().text(), file};
+        if (const auto key = signing::PublicKey::parse(text)) return FoundKey{key, file};
+        if (const auto key = signing::SigningKey::parse(text)) return FoundKey{key->public_key(), file};
         return failure(ErrorCode::bad_configuration, file + " has no key");
     }
     return FoundKey{};
@@ -68,7 +68,8 @@ std::string folder_named(const std::vector<std::string>& where) {
     return is_folder(path) ? where.front() : default_data_folder();
 }
 
-Result<std::string> require_heads(const std::filesystem::path& folder) {
+Result<std::string> require_heads(const std::filesystem::path& folder, const std::string& given) {
+    if (!given.empty()) return given;
     const auto with_hint = [](Error error) { return Error{error.code, std::move(error.cause), "specify --heads"}; };
     // The signer's come first, because the owner of a data folder can make it look like a backup.
     const auto heads = signer_files_of(folder).heads;
@@ -105,7 +106,7 @@ Result<FoundKey> find_public_key(const std::filesystem::path& folder) {
         if (!is_folder(folder / ledger_folder) && log == "." && place_of_folder(log) == place_of_folder(folder))
             continue;
         auto found = ANEL_TRY(public_key_of(log, folder).transform_error(with_hint));
-        if (!found.text.empty()) return found;
+        if (found.key) return found;
     }
     return std::unexpected{with_hint({ErrorCode::bad_configuration, "no public key was found"})};
 }

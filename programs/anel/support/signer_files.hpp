@@ -3,10 +3,12 @@
 #pragma once
 
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "common/base/result.hpp"
+#include "store/signing/note.hpp"
 
 namespace anel::command {
 
@@ -25,11 +27,11 @@ Result<void> check_out_of_reach(const std::filesystem::path& file, const std::fi
 /// Returns the data folder that these arguments name, or the default one if they name feeds or nothing.
 [[nodiscard]] std::string folder_named(const std::vector<std::string>& where);
 
-/// Returns the heads of a data folder, a backup or an excerpt. Fails with `bad_configuration` if it finds none.
-Result<std::string> require_heads(const std::filesystem::path& folder);
+/// Returns `given`, or else the heads of a data folder, a backup or an excerpt. Fails with `bad_configuration` if it finds none.
+Result<std::string> require_heads(const std::filesystem::path& folder, const std::string& given = {});
 
 struct FoundKey {
-    std::string text;
+    std::optional<signing::PublicKey> key;
     std::string file;
 };
 /// Returns the public key of this machine's signer for a folder, but never one from inside that folder. Fails with

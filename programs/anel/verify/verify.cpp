@@ -136,7 +136,7 @@ bool is_report(const std::filesystem::path& folder) {
 int print_verdict(const VerifyFlags& flags, const std::string& folder, VerifyReport report,
                   const std::optional<AuditOutcome>& audit, const std::string& why_not_audited) {
     const bool differs_from_heads = audit && audit->difference;
-    const bool is_evidence = audit && (report.difference || differs_from_heads);
+    const bool is_evidence = audit && (report.difference || (differs_from_heads && !audit->is_restore_pending));
     report.add_accepted_loss(report.is_backup ? "DATA_FOLDER" : folder);
     if (is_evidence) drop_hints(report);
     else if (report.folder_kind == FolderKind::backup && report.difference) advise_on_backup(report, folder);

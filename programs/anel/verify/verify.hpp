@@ -53,6 +53,7 @@ struct AuditOutcome {
     std::string_view verdict_label;         ///< replaces "DIFFERS", unless it is empty
     std::vector<std::string> lines;
     nlohmann::json heads;
+    bool is_restore_pending = false;
 };
 /// Prints the report in the form that the flags ask for, and returns the exit code.
 [[nodiscard]] int print_verdict(const VerifyFlags& flags, const std::string& folder, VerifyReport report,

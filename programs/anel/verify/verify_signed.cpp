@@ -203,7 +203,8 @@ int audit_folder(const VerifyFlags& flags, const std::string& folder, const sign
     const AuditOutcome audit{.difference = heads->difference(),
                              .verdict_label = is_lost || !report->difference ? heads->label() : "",
                              .lines = std::move(lines),
-                             .heads = heads_as_json(*heads)};
+                             .heads = heads_as_json(*heads),
+                             .is_restore_pending = heads->is_restore_pending};
     return print_verdict(flags, folder, std::move(*report), audit);
 }
 
@@ -225,10 +226,10 @@ int verify_signed(VerifyFlags flags) {
     }
     const auto found = flags.public_key ? FoundKey{} : find_public_key(folder);
     if (!found) return give_up(found.error());
-    const auto key = public_key_from(flags.public_key.value_or(found->text));
+    const auto key = flags.public_key ? public_key_from(*flags.public_key) : *found->key;
     if (!key) return fail("verify", key.error());
     if (!flags.public_key)
-        flags.key_notice = std::format("public key: {}, from {}", found->text, printable(found->file));
+        flags.key_notice = std::format("public key: {}, from {}", key->text(), printable(found->file));
 
     if (is_report(flags.folder)) return verify_report(flags, *key);
     if (needs_heads) {

@@ -43,6 +43,12 @@ Result<OutputSettings> with_values(const OutputSettings& settings, const Source&
     return ANEL_TRY(resolve_settings({source}, holding(settings))).output;
 }
 
+Values limit_flags(const std::string& days, const std::string& bytes) {
+    Values values{{"retention_days", days}, {"retention_bytes", bytes}};
+    std::erase_if(values, [](const auto& value) { return value.second.empty(); });
+    return values;
+}
+
 OutputSettings settings_of_new_ledger(const Settings& node) {
     auto settings = node.output;
     // An erasure needs space for a copy of the largest file.

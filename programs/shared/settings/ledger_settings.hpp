@@ -11,6 +11,8 @@ namespace anel {
 
 /// Returns `settings` with the given values applied. Fails with `bad_configuration` if they are invalid or conflict.
 Result<OutputSettings> with_values(const OutputSettings& settings, const Source& source);
+/// Returns the values of `--retention-days` and `--retention-bytes`. An empty one was not given.
+[[nodiscard]] Values limit_flags(const std::string& days, const std::string& bytes);
 
 /// Returns what a ledger starts with that a node with these settings creates.
 [[nodiscard]] OutputSettings settings_of_new_ledger(const Settings& node);

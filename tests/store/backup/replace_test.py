@@ -133,7 +133,8 @@ class Replacing(WithDecisions):
         monday = self.decide_after_a_backup()
         with SingleNodeRing("jsonl") as other:
             self.say("backup", other.data, self.top / "wrong")
-        self.assertRegex(self.restore(self.top / "wrong"), "(?s)another log.*needs no keys")
+        self.assertRegex(self.restore(self.top / "wrong"), "(?s)stays closed.*another log")
+        self.assertIn("all clients are rejected", self.say("key", "list", self.data))
         self.restore(monday)
         self.assert_decisions_hold()
 
@@ -163,7 +164,7 @@ class Replacing(WithDecisions):
         self.assertIn("stays closed", self.restore(is_closed))
         self.assertIn("all clients are rejected", self.say("key", "list", self.data))
 
-    def test_another_log_decides_nothing_but_an_erasure_reaches_it(self):
+    def test_another_log_only_keeps_the_ring_closed_and_an_erasure_reaches_it(self):
         self.write("one")
         self.update()
         self.ring.stop()
@@ -172,8 +173,10 @@ class Replacing(WithDecisions):
         self.ring.start()
         self.write("hunter2")
         self.key("new", "stranger")
-        self.assertIn("may work again", self.restore())
+        self.assertRegex(self.restore(), "(?s)stays closed.*may work again")
         self.assertEqual((self.texts(), self.keys()), (["one"], []))
+        self.assertIn("all clients are rejected", self.say("key", "list", self.data))
+        shutil.rmtree(self.data / ".anel/clients")
         self.ring.start()
         self.erase("--grep", "hunter2")
         self.assertEqual(files_with(b"hunter2", self.data), [])

@@ -62,6 +62,15 @@ class MissingText(ReadingTest):
             self.ring.start()
             self.check_healed(text)
 
+    def test_a_cut_of_the_last_round_is_noticed(self):
+        self.run_ok("send", "--nodes", self.ring.addresses(), "--key", self.ring.key_file("shop"), "--idempotency-key", "k", "last")
+        self.sent.append("last")
+        self.ring.stop()
+        text = self.output.read_bytes()
+        os.truncate(self.output, len(text) - 5)
+        self.ring.start()
+        self.check_healed(text)
+
     def check_refused(self):
         before = self.output.read_bytes()
         for node in self.ring.nodes:

@@ -54,7 +54,9 @@ class WithLoss(ProtectedTest):
 class Restored(WithLoss):
     def test_the_new_tree_pins_what_was_kept_and_names_what_was_lost(self):
         self.assertIn("signer: a new tree begins after sequence 3", self.restore())
-        self.assertIn("start anel sign", self.say("verify", self.data, code=1))
+        said = self.say("verify", self.data, code=1)
+        self.assertIn("start anel sign", said)
+        self.assertNotIn("evidence", said)
         self.assertIn("audited:", self.update("--verify"))
         self.go_on()
         self.assert_new_tree()
@@ -84,6 +86,7 @@ class Restored(WithLoss):
         self.say("prove", 1, self.data)
         for sequence in 2, 4:
             self.assertIn("anel sign has not reached it yet", self.say("prove", sequence, self.data, "--timeout", 0, code=1))
+        self.assertIn("start anel sign", self.say("prove", "--from", 0, self.data, code=1))
         waiting = self.start("prove", 4, self.data, "--timeout", 600)
         self.sign()
         self.assertIn(head_in(self.heads / "checkpoint")[0], waiting.communicate()[0].decode())
