@@ -33,7 +33,7 @@ if(NOT ANEL_PYTHON)
   set(python python3)
 endif()
 
-# anel_test(NAME [TIER full|release] [SANITIZED] [ASAN] [TSAN] [COMPILES] [LOCK RESOURCE] [NEEDS TARGET...]
+# anel_test(NAME [TIER full|release] [SANITIZED] [ASAN] [TSAN] [COMPILES] [LONG] [LOCK RESOURCE] [NEEDS TARGET...]
 #           [PACKAGES NAME...] [COMMAND WORD...])
 #
 # Registers FOLDER.NAME, such as store.erase.interruptions, with its tier as a label. Without a COMMAND it runs
@@ -42,11 +42,12 @@ endif()
 #   SANITIZED  `release` also runs it with the address sanitizer and with the thread sanitizer
 #   ASAN, TSAN `full` already runs it with that sanitizer
 #   COMPILES   it runs a compiler, so no other test runs beside it
+#   LONG       it starts first, so that the run does not end with one test alone
 #   LOCK       no other test with this lock runs beside it
 #   NEEDS      what a script runs besides the product
 #   PACKAGES   what `./dev test` installs for it besides the set `test`: sets of `dev`, or Debian packages
 function(anel_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 test "SANITIZED;ASAN;TSAN;COMPILES" "TIER;LOCK" "NEEDS;PACKAGES;COMMAND")
+  cmake_parse_arguments(PARSE_ARGV 1 test "SANITIZED;ASAN;TSAN;COMPILES;LONG" "TIER;LOCK" "NEEDS;PACKAGES;COMMAND")
   file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
   string(REPLACE / . folder ${folder})
   if(ANEL_SANITIZE AND NOT test_SANITIZED)
@@ -101,6 +102,9 @@ function(anel_test name)
   set_tests_properties(${name} PROPERTIES
     LABELS "${labels}" SKIP_RETURN_CODE 77 RUN_SERIAL ${test_COMPILES} RESOURCE_LOCK "${test_LOCK}"
     ENVIRONMENT "ANEL_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};DEV_NO_INSTALL=1;PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${python_path}")
+  if(test_LONG)
+    set_tests_properties(${name} PROPERTIES COST 100)
+  endif()
 endfunction()
 
 set(in_memory ${CMAKE_CURRENT_SOURCE_DIR}/support/in_memory.sh)

@@ -16,8 +16,8 @@ anel_test(unit.power_cuts TIER full COMMAND ${ledger} --run_test=power_cuts:!@ad
 anel_test(unit.disk_faults TIER full COMMAND ${ledger} --run_test=disk_faults)
 anel_test(unit.power_cuts_after_adoption TIER release COMMAND ${ledger} --run_test=@adopted)
 
-anel_test(external_changes SANITIZED)
-anel_test(folder_kinds)
+anel_test(external_changes LONG SANITIZED)
+anel_test(folder_kinds LONG)
 anel_test(page_sizes NEEDS large_pages)  # a sanitizer has an mmap of its own
 anel_test(disk_errors TIER full SANITIZED)
 anel_test(full_disk TIER full SANITIZED PACKAGES filesystems)

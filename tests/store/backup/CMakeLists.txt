@@ -5,7 +5,7 @@ anel_test(unit.updates TIER full COMMAND ${in_memory} $<TARGET_FILE:unit_store> 
 set(backup ${python} ${CMAKE_CURRENT_SOURCE_DIR}/backup_test.py --verbose --failfast)
 anel_test(backup SANITIZED COMMAND ${backup} Update)
 anel_test(backup_side_files SANITIZED COMMAND ${backup} SideFiles)
-anel_test(restore SANITIZED COMMAND ${backup} Incomplete)
+anel_test(restore LONG SANITIZED COMMAND ${backup} Incomplete)
 anel_test(backup_killed TIER full PACKAGES strace COMMAND ${in_memory} ${backup} Killed)
 anel_test(hold SANITIZED)
 anel_test(lifetime NEEDS stepped_clock)

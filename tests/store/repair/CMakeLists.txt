@@ -3,7 +3,7 @@ anel_test(unit SANITIZED ASAN TSAN COMMAND ${in_memory} $<TARGET_FILE:unit_store
 anel_test(nats TIER full)
 set(hints ${python} ${CMAKE_CURRENT_SOURCE_DIR}/repair_hints_test.py --verbose)
 anel_test(rebuild SANITIZED)
-anel_test(repair_from_copy SANITIZED)
+anel_test(repair_from_copy LONG SANITIZED)
 anel_test(surviving_keys)
 anel_test(missing_text SANITIZED)
 anel_test(repair_hints TIER full SANITIZED COMMAND env ANEL_SAMPLE=5 ${hints} EveryFile Journal)
