@@ -103,12 +103,16 @@ Result<GivenValues> split_arguments(std::span<const Option> options, std::span<c
 Result<void> store_quantity(const std::string& name, const Quantity& quantity, const std::string& text) {
     const bool is_size = quantity.unit == Quantity::Unit::bytes;
     const std::chrono::milliseconds unit{quantity.unit == Quantity::Unit::seconds ? 1000 : 1};
-    const auto value = is_size ? parse_bytes(text) : parse_milliseconds(text, unit);
+    const auto value = quantity.is_timeout ? parse_timeout(text, quantity.most)
+                       : is_size           ? parse_bytes(text)
+                                           : parse_milliseconds(text, unit);
     if (!value || *value < quantity.least || *value > quantity.most) {
         const auto text_of = is_size ? bytes_text : milliseconds_text;
+        const auto range = quantity.is_timeout
+                               ? std::format("from {} upward", text_of(quantity.least))
+                               : std::format("from {} to {}", text_of(quantity.least), text_of(quantity.most));
         return invalid_value(name, text,
-                             std::format("{} from {} to {}{}", is_size ? "a size" : "a duration",
-                                         text_of(quantity.least), text_of(quantity.most), ambiguity_note(text)));
+                             std::format("{} {}{}", is_size ? "a size" : "a duration", range, ambiguity_note(text)));
     }
     std::visit(Overloaded{[&](double* seconds) { *seconds = static_cast<double>(*value) / 1000; },
                           [&](auto* variable) { *variable = *value; }},

@@ -23,6 +23,7 @@ struct Quantity {
     Unit unit;
     std::uint64_t least;  ///< in bytes or milliseconds, like `most`
     std::uint64_t most;
+    bool is_timeout = false;  ///< a bare number may have any decimal form, and a longer time than `most` counts as that
 };
 inline constexpr std::uint64_t day_ms = 86'400'000;
 
@@ -34,6 +35,9 @@ inline constexpr std::uint64_t day_ms = 86'400'000;
 }
 [[nodiscard]] inline Quantity in_seconds(double* variable, std::uint64_t least_ms, std::uint64_t most_ms = day_ms) {
     return {variable, Quantity::Unit::seconds, least_ms, most_ms};
+}
+[[nodiscard]] inline Quantity as_timeout(double* seconds, std::uint64_t least_ms) {
+    return {seconds, Quantity::Unit::seconds, least_ms, 3650 * day_ms, true};
 }
 
 /// The variable that receives an option's value. Use a bool for a flag, and a vector for a repeatable option. A

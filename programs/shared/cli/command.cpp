@@ -13,7 +13,7 @@ void add_key_option(Command& command, std::string& key_file) {
 }
 
 void add_timeout_option(Command& command, double& seconds, const std::string& help, std::uint64_t least_ms) {
-    command.add("--timeout", in_seconds(&seconds, least_ms), help, "SECONDS").show_default = true;
+    command.add("--timeout", as_timeout(&seconds, least_ms), help, "SECONDS").show_default = true;
 }
 
 }  // namespace anel::command

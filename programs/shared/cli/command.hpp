@@ -1,6 +1,8 @@
 // Describes a subcommand of `anel` as plain data, which drives both the parser and the completion scripts.
 #pragma once
 
+#include <algorithm>
+#include <climits>
 #include <cmath>
 #include <functional>
 #include <string>
@@ -35,6 +37,9 @@ void add_nodes_option(Command& command, std::string& nodes);
 void add_key_option(Command& command, std::string& key_file);
 /// Adds `--timeout`, in seconds. Its default is the current value of `seconds`.
 void add_timeout_option(Command& command, double& seconds, const std::string& help, std::uint64_t least_ms = 1);
-[[nodiscard]] inline int timeout_ms_of(double seconds) { return static_cast<int>(std::lround(seconds * 1000)); }
+/// Returns at most 24 days.
+[[nodiscard]] inline int timeout_ms_of(double seconds) {
+    return static_cast<int>(std::min<long>(std::lround(seconds * 1000), INT_MAX));
+}
 
 }  // namespace anel::command

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <charconv>
+#include <cmath>
 #include <format>
 #include <limits>
 #include <span>
@@ -101,6 +103,16 @@ std::optional<std::uint64_t> parse_bytes(std::string_view text) { return parse_q
 std::optional<std::uint64_t> parse_milliseconds(std::string_view text, std::chrono::milliseconds unit) {
     if (trimmed(text).ends_with('M')) return std::nullopt;  // ambiguous between months and minutes
     return parse_quantity(text, time_units, static_cast<std::uint64_t>(unit.count()));
+}
+
+std::optional<std::uint64_t> parse_timeout(std::string_view text, std::uint64_t most_ms) {
+    if (const auto ms = parse_milliseconds(text, std::chrono::seconds{1})) return std::min(*ms, most_ms);
+    text = trimmed(text);
+    double seconds = 0;
+    const auto [end, error] = std::from_chars(text.begin(), text.end(), seconds);
+    const bool is_ambiguous = has_ambiguous_point(text) && !text.contains('e');
+    if (error != std::errc{} || end != text.end() || is_ambiguous || !(seconds >= 0)) return std::nullopt;
+    return static_cast<std::uint64_t>(std::min(std::round(seconds * 1000), static_cast<double>(most_ms)));
 }
 
 std::optional<std::uint64_t> parse_duration(std::string_view text, std::chrono::milliseconds unit) {

@@ -22,6 +22,8 @@ namespace anel {
 /// Like parse_duration(), but returns milliseconds, rounded down.
 /// @param unit  the default for a bare number
 [[nodiscard]] std::optional<std::uint64_t> parse_milliseconds(std::string_view text, std::chrono::milliseconds unit);
+/// Like parse_milliseconds() for seconds, but also takes numbers such as ".5", "5." and "1e1", and returns at most `most_ms`.
+[[nodiscard]] std::optional<std::uint64_t> parse_timeout(std::string_view text, std::uint64_t most_ms);
 /// Returns what to append to the error for an invalid value. It is empty unless the value's point is ambiguous.
 [[nodiscard]] std::string ambiguity_note(std::string_view text);
 

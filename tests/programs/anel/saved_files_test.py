@@ -105,6 +105,16 @@ class TypedValues(ReadingTest):
                 self.assert_fails(run(*words, bad), 2, f"invalid {words[-1]} '{bad}': must be a (size|duration) from")
             self.run_ok(*words, good)
 
+    def test_every_timeout_takes_any_decimal_number(self):
+        ring = self.filled(0)
+        nodes = ["--nodes", ring.addresses()]
+        for words in ["send", *nodes, "x"], ["status", "--healthy", *nodes], ["rotate", *nodes]:
+            for time in "50.", "1e2", ".5e2", "99999999999999999999", "1e300", "20y":
+                self.run_ok(*words, "--timeout", time)
+        for command in ["doctor"], ["erase", "--sequence", 1], ["prove", 1]:
+            for time, is_valid in (".5", True), ("1e9", True), ("nan", False), ("1e", False), (".", False):
+                self.assertEqual(b"invalid --timeout" not in run(*command, ring.data, "--timeout", time).stderr, is_valid, (command, time))
+
     def test_until_includes_the_time_that_short_prints(self):
         ring = self.filled(0)
         shown = self.run_ok("read", ring.data, "--short").decode()[:19]
