@@ -1,8 +1,10 @@
 // Fetches and commits the cursor of a named reader, on a connection of its own (docs/guides/retention.md).
+import { randomInt } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AnelError, Link } from "./link.js";
 
 const COMMIT_EVERY_MS = 200;
+const CLOSE_TIMEOUT_MS = 1000;
 
 /** @param {string} cursor */
 export const sequenceOf = (cursor) => Number(cursor.split(":")[1]);
@@ -20,6 +22,11 @@ export class Name {
   #link;
   #committed = ""; // as last reported by a node; empty if the name does not exist
   #handled = ""; // the cursor that commitSoon() was last given
+  #told = ""; // the last cursor whose commit was answered
+  #generation = 0; // the first commit takes the name over with it; 0 until a node has named the name's own
+  /** @type {AnelError | null} */
+  #takeover = null; // set once another reader has taken the name over
+  #isFinished = false; // done() was the last call, or a takeover has been reported
   #isPassing = false; // a background commit is running or about to
   #last = Promise.resolve(); // the latest commit, for which the next one waits
   /** @type {unknown} */
@@ -46,10 +53,11 @@ export class Name {
   async fetchStart() {
     const link = this.#open();
     try {
-      const isReplica = await this.#ask(link, "", 0);
+      const isReplica = await this.#ask(link, "", 0, 0);
       // Otherwise the name would block retention forever on every machine that the reader had used.
       if (isReplica && this.#feeds !== link.first) {
         this.#feeds = link.first;
+        this.#generation = 0;
         this.pause();
         return await this.fetchStart();
       }
@@ -73,7 +81,8 @@ export class Name {
    * @param {string} cursor
    */
   commitSoon(cursor) {
-    if (this.#error) throw this.#error;
+    this.#isFinished = Boolean(this.#takeover);
+    if (this.#takeover ?? this.#error) throw this.#takeover ?? this.#error;
     this.#handled = cursor;
     if (!this.#isPassing) this.#pass(this.#open());
   }
@@ -97,15 +106,25 @@ export class Name {
         const link = this.#open();
         try {
           await this.commit(cursor);
-          return true;
+          return (this.#isFinished = true);
         } catch (error) {
-          if (!link.isClosed) throw error;
+          this.#isFinished = Boolean(this.#takeover);
+          if (!link.isClosed || this.#takeover) throw error;
         }
       }
       return false;
     } finally {
       clearTimeout(timer);
     }
+  }
+
+  /** Commits the last cursor once more, and warns if another reader has taken over the name unnoticed. */
+  async close() {
+    this.pause();
+    if (!this.#told || this.#isFinished) return;
+    await this.commitWithin(this.#told, CLOSE_TIMEOUT_MS).catch(() => {});
+    this.pause();
+    if (this.#takeover) warn(this.#takeover.message);
   }
 
   /** Gives up the commits that are under way, so that an outage does not keep the program from ending. */
@@ -144,7 +163,7 @@ export class Name {
   async #move(link, cursor) {
     const make = Number(ledgerOf(this.#committed) !== ledgerOf(cursor)); // a restored ledger may be older than the name
     // The answer may show that the name is ahead, for example after a late commit of the previous process.
-    if (!this.#mustRewindTo(cursor)) await this.#ask(link, cursor, make);
+    if (!this.#mustRewindTo(cursor)) await this.#ask(link, cursor, make, 0);
     if (!this.#mustRewindTo(cursor)) return;
     const before = sequenceOf(this.#committed);
     await this.#ask(link, cursor, make, 1);
@@ -155,15 +174,31 @@ export class Name {
   /**
    * Returns whether the node has a replica.
    * @param {Link} link
-   * @param {(string | number)[]} fields
+   * @param {string} cursor
+   * @param {number} make
+   * @param {number} rewind
    */
-  async #ask(link, ...fields) {
-    const [committed, isReplica] = await link.retry(async () => {
+  async #ask(link, cursor, make, rewind) {
+    if (this.#takeover) throw this.#takeover;
+    const own = this.#generation;
+    const [committed, isReplica, generation] = await link.retry(async () => {
       if (link.isClosed) throw new AnelError("closed", "the connection was closed");
       await link.connect();
-      return link.ask(["commit", this.#name, ...fields], "committed");
+      return link.ask(["commit", this.#name, cursor, make, rewind, ...(own ? [own] : [])], "committed");
     });
+    // A node of 3.0 has no generations, but still shows if the name is ahead.
+    const mayLead = !this.#follows && this.#told && ledgerOf(committed) === ledgerOf(this.#committed);
+    const isAhead = mayLead && sequenceOf(committed) > Math.max(sequenceOf(this.#committed), sequenceOf(cursor));
+    if (isAhead || (own && generation > own)) {
+      const text = `another reader has taken over the name ${this.#name}, so a restart of either one may skip messages`;
+      const last = sequenceOf(this.#told || this.#committed) || 0;
+      this.#takeover = new AnelError("name_refused", `${text}. Give each reader its own name; this one has committed up to sequence ${last}`);
+      throw this.#takeover;
+    }
+    // Of two readers that have seen the same generation, the later one gets the higher one, if their clocks agree.
+    if (!own && generation !== undefined) this.#generation = Math.max(Number(generation), Date.now() * 1000) + 1 + randomInt(1000);
     this.#committed = committed;
+    this.#told = cursor || this.#told;
     return Boolean(isReplica);
   }
 }

@@ -13,6 +13,8 @@ export class Reader {
   /** @type {Name | null} */
   #name = null;
   #cursor; // after the last message that was yielded; "oldest" or "end" until a node has answered
+  /** @type {Promise<void> | null} */
+  #closing = null;
   #hasBegun = false; // the name has been moved to the start
 
   /**
@@ -60,7 +62,7 @@ export class Reader {
 
   close() {
     this.#link.close();
-    this.#name?.pause();
+    return (this.#closing ??= this.#name?.close() ?? Promise.resolve());
   }
 
   /** @param {Name} name */

@@ -59,8 +59,16 @@ public:
             named_.emplace(*source_, options.name, truth_of(options), [this](const auto& line) { outage_.warn(line); });
     }
 
+    Body(const Body&) = delete;
+    Body& operator=(const Body&) = delete;
+    ~Body() {
+        if (const auto text = named_ && !is_finished_ ? named_->find_takeover(std::chrono::seconds{1}) : std::nullopt)
+            outage_.warn(*text);
+    }
+
     std::expected<std::optional<ReadMessage>, Unreadable> next(std::chrono::milliseconds timeout) {
         if (is_inherited()) return std::unexpected{Unreadable{ForkGuard::error(), {}}};
+        is_finished_ = false;
         if (!named_ && !received_.empty()) return received_.take();  // nothing else can be due
         const auto deadline = deadline_after(timeout);
         do {
@@ -84,7 +92,7 @@ public:
             if (!committed && is_final(committed.error().fault)) return std::unexpected{unreadable(committed.error())};
             if (committed && !*committed) continue;
             last_error_ = committed ? "" : committed.error().text;
-            if (committed) return true;
+            if (committed) return is_finished_ = true;
         } while (time_until(deadline).count() > 0);
         return false;
     }
@@ -135,6 +143,7 @@ private:
     std::optional<Cursor> given_;   ///< the position after the last message returned; only set for named readers
     ReceivedMessages received_;
     std::string last_error_;
+    bool is_finished_ = false;  ///< done() was the last call, so no later reader overlaps with this one
 };
 
 Expected<Reader> Reader::open(const ReaderOptions& options) {

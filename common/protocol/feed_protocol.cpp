@@ -138,6 +138,13 @@ Result<FeedRequest> read_find(FieldReader& reader, std::uint32_t fields) {
     return search;
 }
 
+std::optional<FeedAnswer> read_committed(FieldReader& reader) {
+    CommittedCursor committed;
+    if (!read_fields(reader, committed.cursor, committed.is_replica, committed.generation.emplace()))
+        return std::nullopt;
+    return committed;
+}
+
 Result<FeedRequest> read_commit(FieldReader& reader, std::uint32_t fields) {
     CommitCursor commit;
     if (!read_field(reader, commit.name)) return reader.wrong("the name", "a string");
@@ -145,7 +152,9 @@ Result<FeedRequest> read_commit(FieldReader& reader, std::uint32_t fields) {
     if (!reader.ok()) return reader.wrong("the cursor", cursor_form);
     if (!is_valid) return bad_frame(std::format("invalid cursor: must be empty, or {}", cursor_form));
     if (!read_field(reader, commit.may_make)) return reader.wrong("make", "0 or 1");
-    if (fields == 4 && !read_field(reader, commit.rewinds)) return reader.wrong("rewind", "0 or 1");
+    if (fields >= 4 && !read_field(reader, commit.rewinds)) return reader.wrong("rewind", "0 or 1");
+    if (fields == 5 && (!read_field(reader, commit.generation) || commit.generation >= std::uint64_t{1} << 53U))
+        return reader.wrong("the generation", "a whole number below 2^53");
     return commit;
 }
 
@@ -219,8 +228,11 @@ Bytes encode(const FeedRequest& request) {
         return message(feed_protocol_version, kind, to_text(read->cursor), read->bytes, one_if(option));
     }
     if (const auto* commit = std::get_if<CommitCursor>(&request)) {
-        return message(feed_protocol_version, "commit", commit->name, text_if_any(commit->done),
-                       one_if(commit->may_make), one_if(commit->rewinds));
+        const auto with = [&](const auto&... generation) {
+            return message(feed_protocol_version, "commit", commit->name, text_if_any(commit->done),
+                           one_if(commit->may_make), one_if(commit->rewinds), generation...);
+        };
+        return commit->generation != 0 ? with(commit->generation) : with();
     }
     if (const auto* filtered = std::get_if<FeedSearch>(&request)) return encode_search(*filtered);
     const auto& search = std::get<Search>(request);
@@ -249,8 +261,11 @@ Bytes encode(const FeedAnswer& answer) {
         return std::move(sink.bytes);
     }
     if (const auto* committed = std::get_if<CommittedCursor>(&answer)) {
-        return message(feed_protocol_version, "committed", text_if_any(committed->cursor),
-                       one_if(committed->is_replica));
+        const auto with = [&](const auto&... generation) {
+            return message(feed_protocol_version, "committed", text_if_any(committed->cursor),
+                           one_if(committed->is_replica), generation...);
+        };
+        return committed->generation ? with(*committed->generation) : with();
     }
     if (const auto* matches = std::get_if<Matches>(&answer)) {
         const auto with = [&](const auto&... piece) {
@@ -290,9 +305,9 @@ Result<FeedRequest> decode_feed_request(BytesView frame) {
     if (kind == "fetch" && fields != 2 && fields != 3) {
         return bad_frame(std::format("fetch must have 2 or 3 fields (cursor, bytes, by_column), but has {}", fields));
     }
-    if (kind == "commit" && fields != 3 && fields != 4) {
+    if (kind == "commit" && (fields < 3 || fields > 5)) {
         return bad_frame(
-            std::format("commit must have 3 or 4 fields (name, cursor, make, rewind), but has {}", fields));
+            std::format("commit must have 3 to 5 fields (name, cursor, make, rewind, generation), but has {}", fields));
     }
     if (kind == "find" && fields != 3 && fields != 5) {
         return bad_frame(
@@ -326,6 +341,7 @@ Result<FeedAnswer> decode_feed_answer(BytesView frame) {
     else if (is("matches", 4))
         answer = read_answer(reader, &Matches::next, &Matches::end, &Matches::parts, &Matches::passed_piece);
     else if (is("matches", 3)) answer = read_answer(reader, &Matches::next, &Matches::end, &Matches::parts);
+    else if (is("committed", 3)) answer = read_committed(reader);
     else if (is("committed", 2)) answer = read_answer(reader, &CommittedCursor::cursor, &CommittedCursor::is_replica);
     else if (is("reject", 3)) answer = read_reject(reader);
     if (!answer || !reader.skip(later) || !reader.done())

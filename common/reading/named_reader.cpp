@@ -1,11 +1,22 @@
 #include "common/reading/named_reader.hpp"
 
+#include <algorithm>
 #include <format>
 
+#include "common/base/random_number.hpp"
 #include "common/base/try.hpp"
 #include "common/protocol/certificate.hpp"
 
 namespace anel {
+namespace {
+
+/// Of two readers that have seen the same generation, the later one gets the higher one, if their clocks agree.
+std::uint64_t generation_after(std::uint64_t seen) {
+    const auto now = std::chrono::floor<std::chrono::microseconds>(std::chrono::system_clock::now()).time_since_epoch();
+    return std::max(seen, static_cast<std::uint64_t>(now.count())) + 1 + random_number() % 1000;
+}
+
+}  // namespace
 
 Result<void> check_reader_name(std::string_view name) {
     if (is_client_name(name)) return {};
@@ -33,6 +44,7 @@ ReadResult<bool> NamedReader::commit_cursor(const Cursor& done, std::chrono::mil
 
 ReadResult<void> NamedReader::commit_if_due(const Cursor& done, Instant now) {
     constexpr std::chrono::milliseconds pass_every{200};
+    if (is_taken_over_) return taken_over();
     if (now < pass_at_) return {};
     pass_at_ = now + pass_every;
     // Finish the outstanding request first, because sending a different one would force a reconnect.
@@ -45,13 +57,38 @@ ReadResult<void> NamedReader::commit_if_due(const Cursor& done, Instant now) {
     return {};
 }
 
-ReadResult<bool> NamedReader::ask(const CommitCursor& request, std::chrono::milliseconds wait) {
+std::optional<std::string> NamedReader::find_takeover(std::chrono::milliseconds wait) {
+    if (!told_ || is_taken_over_) return std::nullopt;
+    static_cast<void>(ask({name_, told_}, wait));
+    return is_taken_over_ ? std::optional{taken_over().error().text} : std::nullopt;
+}
+
+std::unexpected<ReadError> NamedReader::taken_over() const {
+    return read_failure(
+        ReadFault::name_refused,
+        std::format("another reader has taken over the name {}, so a restart of either one may skip messages. "
+                    "Give each reader its own name; this one has committed up to sequence {}",
+                    name_, told_.value_or(committed_.value_or(Cursor{})).sequence.value));
+}
+
+ReadResult<bool> NamedReader::ask(CommitCursor request, std::chrono::milliseconds wait) {
+    if (is_taken_over_) return taken_over();
     asked_.reset();
+    request.generation = generation_;
     const auto committed = ANEL_TRY(source_.commit_cursor(request, wait));
     if (!committed) {
         asked_ = request;
         return false;
     }
+    // A node of 3.0 has no generations, but still shows if the name is ahead.
+    const auto& now = committed->cursor;
+    const bool is_ahead = truth_ == Truth::name && told_ && request.done && now && committed_ &&
+                          now->ledger == committed_->ledger &&
+                          now->sequence > std::max(committed_->sequence, request.done->sequence);
+    is_taken_over_ = is_ahead || (generation_ != 0 && committed->generation > generation_);
+    if (is_taken_over_) return taken_over();
+    if (generation_ == 0 && committed->generation) generation_ = generation_after(*committed->generation);
+    if (request.done) told_ = request.done;
     const Sequence before = std::exchange(committed_, committed->cursor).value_or(Cursor{}).sequence;
     if (request.rewinds && committed_ && committed_->sequence < before) {
         warn_(std::format("moved the reader {} back from sequence {} to {}", name_, before.next().value,

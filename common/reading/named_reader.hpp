@@ -31,7 +31,8 @@ enum class Truth {
     reader,  ///< the reader has its own position, and its name follows it, also backward
 };
 
-/// All functions can fail like MessageSource::commit_cursor().
+/// The first commit takes the name over. All functions can fail like MessageSource::commit_cursor(), and with
+/// `name_refused` once another reader has taken it over in turn.
 class NamedReader {
 public:
     using Warn = std::function<void(const std::string&)>;
@@ -56,6 +57,9 @@ public:
     /// A non-blocking commit for use in a read loop. It commits at most five times per second, and only returns
     /// permanent errors. Call it on every iteration, even if no messages arrived.
     ReadResult<void> commit_if_due(const Cursor& done, Instant now);
+    /// Commits the last cursor once more, to find out whether another reader has taken the name over since. Returns the
+    /// error text for that, unless a call has already failed with it.
+    [[nodiscard]] std::optional<std::string> find_takeover(std::chrono::milliseconds wait);
     /// Returns the latest temporary error from commit_if_due(), or an empty string.
     [[nodiscard]] const std::string& last_error() const { return last_error_; }
 
@@ -63,13 +67,17 @@ private:
     [[nodiscard]] bool must_rewind_to(const Cursor& done) const {
         return truth_ == Truth::reader && committed_ && committed_->sequence > done.sequence;
     }
-    ReadResult<bool> ask(const CommitCursor& request, std::chrono::milliseconds wait);
+    [[nodiscard]] std::unexpected<ReadError> taken_over() const;
+    ReadResult<bool> ask(CommitCursor request, std::chrono::milliseconds wait);
 
     MessageSource& source_;
     std::string name_;
     Truth truth_;
     Warn warn_;
     bool has_fetched_ = false;
+    std::uint64_t generation_ = 0;  ///< 0 until a node has named the name's own
+    std::optional<Cursor> told_;    ///< the last cursor whose commit was answered
+    bool is_taken_over_ = false;
     std::optional<Cursor> committed_;
     std::optional<CommitCursor> asked_;  ///< the outstanding request
     Instant pass_at_{};

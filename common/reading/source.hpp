@@ -71,12 +71,15 @@ struct CommitCursor {
     std::optional<Cursor> done{};  ///< the cursor to commit, or nullopt to only fetch the current one
     bool may_make = false;         ///< register the reader if it is new; `done` must be set
     bool rewinds = false;          ///< move the reader back if it is ahead of `done`
+    std::uint64_t generation =
+        0;  ///< takes the name over from lower ones, and does nothing after a higher one; 0 for none
     friend bool operator==(const CommitCursor&, const CommitCursor&) = default;
 };
 /// A named reader's committed cursor.
 struct CommittedCursor {
     std::optional<Cursor> cursor;  ///< nullopt if the reader is not registered; the cursor's hash is always 0
     bool is_replica = false;       ///< the folder is a replica, so the cursor is stored only on this machine
+    std::optional<std::uint64_t> generation{};  ///< the highest that the name has seen; a node of 3.0 has none
     friend bool operator==(const CommittedCursor&, const CommittedCursor&) = default;
 };
 

@@ -33,7 +33,7 @@ Result<void> print_readers(OpenedLedger opened, const ReaderFlags& flags) {
     constexpr std::string_view row = "{:<{}}  {:>12}  {:>12}  {}\n";
     if (!flags.json) std::print(row, "READER", width, "SEQUENCE", "BEHIND", "KEY");
     for (const auto& reader : readers) {
-        const auto& [name, committed_to, key, backup, round] = reader;
+        const auto& [name, committed_to, key, backup, round, _] = reader;
         const auto behind = reader.behind(rounds.last_sequence());
         list.push_back({{"name", name},
                         {"sequence", committed_to.value},

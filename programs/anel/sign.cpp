@@ -202,7 +202,8 @@ private:
     void release_reader_name() {
         is_named_ = false;
         print_error(
-            "anel sign: the reader {} was removed; signing continues, but retention will not wait for the "
+            "anel sign: the reader {} was removed, or another one has taken it over; signing continues, but retention "
+            "will not wait for the "
             "signer until you restart it\n",
             flags_.reader);
     }

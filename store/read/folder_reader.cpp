@@ -387,7 +387,16 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
         if (const auto synced = sync_reader_names(folders); !synced) return cannot_commit(name, synced.error(), user);
     }
     auto committed_to = found ? std::optional{found->committed_to} : std::nullopt;
-    if (request.done) {
+    std::uint64_t generation = found ? found->generation : 0;
+    if (request.done && found) {
+        // A reader that names no generation takes the name over whenever it moves it.
+        const bool moves = done > found->committed_to || (request.rewinds && done < found->committed_to);
+        const auto own = request.generation != 0 ? request.generation : generation + (moves ? 1 : 0);
+        const auto highest = own > generation ? raise_generation(folders, name, own) : generation;
+        if (!highest) return cannot_commit(name, highest.error(), user);
+        generation = *highest;
+    }
+    if (request.done && (request.generation == 0 || generation <= request.generation)) {
         auto moved = found ? raise_reader(folders, name, done) : std::optional<Sequence>{};
         if (request.rewinds && moved && *moved > done) moved = lower_reader(folders, name, ANEL_TRY(retained()));
         if (!moved) return cannot_commit(name, moved.error(), user);
@@ -396,9 +405,13 @@ ReadResult<CommittedCursor> FolderReader::commit_cursor(const CommitCursor& requ
                                "was removed, so its cursor is not committed; restart the reader to create it again");
         committed_to = *moved;
     }
-    CommittedCursor committed{.cursor = {}, .is_replica = folders.is_replicated()};
+    CommittedCursor committed{.cursor = {}, .is_replica = folders.is_replicated(), .generation = generation};
     if (committed_to) committed.cursor = Cursor{identity().id, *committed_to, 0};
     return committed;
+}
+
+Result<Sequence> FolderReader::end_of_round(Round round) {
+    return round < last_round() ? sequence_before(*rounds_, round.next()) : end();
 }
 
 Result<Sequence> sequence_before(DurableRounds& rounds, Round round) {

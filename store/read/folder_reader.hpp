@@ -95,6 +95,9 @@ public:
     /// Returns the entry for the round that contains this durable message, or nullopt if it is missing from the index.
     /// Fails with `io_failed`.
     Result<std::optional<IndexEntry>> round_of(Sequence sequence);
+    /// Returns the last message up to this round, or an earlier one if the index lacks the round.
+    /// Fails with `io_failed`.
+    Result<Sequence> end_of_round(Round round);
     /// Returns the last sequence number in a chunk of roughly `bytes` bytes. The chunk starts with the round that
     /// contains message `first`. A chunk consists of whole rounds from one file.
     /// Fails with `io_failed`.

@@ -22,6 +22,7 @@ constexpr std::size_t key_bytes = 40;
 constexpr std::size_t round_counter = 7;
 constexpr std::size_t backup_offset = 64;
 constexpr std::size_t backup_bytes = 1024;  ///< the path serves only to name the backup in messages
+constexpr std::size_t generation_counter = (backup_offset + backup_bytes) / sizeof(std::uint64_t);
 
 std::string reader_file(const std::string& name) { return std::format("{}/{}", readers_folder, name); }
 std::string reader_path(const std::string& name) { return std::format("{}/{}", readers_path, name); }
@@ -60,7 +61,8 @@ Result<ReaderName> read_reader(const File& file, const std::string& name) {
                       {page->load(sequence_counter)},
                       text_at(key_offset, key_bytes),
                       text_at(backup_offset, backup_bytes),
-                      {page->load(round_counter)}};
+                      {page->load(round_counter)},
+                      page->load(generation_counter)};
 }
 
 /// After a failed sync, Linux marks the page as clean and the next sync skips it. To dirty the page again, this first
@@ -137,6 +139,14 @@ Result<std::optional<Sequence>> raise_reader(const Folders& folders, const std::
     ANEL_TRY(page.raise(sequence_counter, committed_to.value));
     if (round.value != 0) ANEL_TRY(page.raise(round_counter, round.value));
     return Sequence{page.load(sequence_counter)};
+}
+
+Result<std::uint64_t> raise_generation(const Folders& folders, const std::string& name, std::uint64_t generation) {
+    const auto file = ANEL_TRY(open_reader(folders, name, O_RDWR));
+    if (!file.valid()) return 0;
+    auto page = ANEL_TRY(map_to_commit(file, name));
+    ANEL_TRY(page.raise(generation_counter, generation));
+    return page.load(generation_counter);
 }
 
 Result<std::optional<Sequence>> lower_reader(const Folders& folders, const std::string& name, Sequence committed_to) {

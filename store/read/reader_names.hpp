@@ -37,10 +37,11 @@ inline constexpr std::size_t reader_names_of_key_max = 16;  ///< per client key
 
 struct ReaderName {
     std::string name;
-    Sequence committed_to;  ///< the last message handled, or 0 if the file is truncated
-    std::string key;        ///< the name of the key that created this reader, if any
-    std::string backup{};   ///< in a hold, the path of the backup
-    Round round{};          ///< in a hold, the backup's last round
+    Sequence committed_to;         ///< the last message handled, or 0 if the file is truncated
+    std::string key;               ///< the name of the key that created this reader, if any
+    std::string backup{};          ///< in a hold, the path of the backup
+    Round round{};                 ///< in a hold, the backup's last round
+    std::uint64_t generation = 0;  ///< see CommitCursor; copies of the file start at 0
 
     [[nodiscard]] bool is_hold() const { return !backup.empty(); }
     /// Whether this reader still needs something from before the given output file.
@@ -71,6 +72,8 @@ Result<void> sync_reader_names(const Folders& folders);
 /// @param round  only for a hold
 Result<std::optional<Sequence>> raise_reader(const Folders& folders, const std::string& name, Sequence committed_to,
                                              Round round = {});
+/// Raises the generation, and returns its new value, or 0 if the reader does not exist. Fails like raise_reader().
+Result<std::uint64_t> raise_generation(const Folders& folders, const std::string& name, std::uint64_t generation);
 /// Durably moves a committed cursor back, unless it is there already. Returns and fails like raise_reader().
 Result<std::optional<Sequence>> lower_reader(const Folders& folders, const std::string& name, Sequence committed_to);
 /// Durably deletes a reader. Returns false if it did not exist.

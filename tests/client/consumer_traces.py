@@ -29,7 +29,7 @@ class Consumer:
         try:
             messages = [self.reader.read(TIMEOUT) for _ in range(count)]
         except anel.Unreadable as error:
-            assert f"go on at sequence {error.resume or ''}" in str(error) or error.code == "removed", error
+            assert f"go on at sequence {error.resume or ''}" in str(error) or error.code in ("removed", "name_refused"), error
             return f"{error.code} {error.resume}"
         self.last = messages[-1].cursor
         return " ".join(str(message.sequence) for message in messages)
@@ -66,7 +66,16 @@ class Player:
             case ["save"]:
                 one.saved = one.last
             case ["done"]:
-                assert one.reader.done(TIMEOUT)
+                try:
+                    assert one.reader.done(TIMEOUT)
+                except anel.Unreadable as error:
+                    assert "another reader has taken over" in str(error), error
+                    return f"{error.code} {error.resume}"
+            case "second", last:
+                self.anel("read", self.ring.data, "--reader", one.name, "--sequence", f"1..{last}" if int(last) else "1..", "--count", last)
+                return str(self.position(one.name))
+            case ["backlog?"]:
+                return self.anel("read", self.ring.feed(0), "--reader", one.name, "-c").strip()
             case ["name?"]:
                 return str(self.position(one.name))
             case "name", sequence:

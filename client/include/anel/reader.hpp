@@ -42,6 +42,7 @@ struct ReaderOptions {
     /// A named reader commits its cursor to the ledger, and retention keeps all messages after that cursor
     /// (docs/guides/retention.md). A start at a cursor, a sequence or from::Oldest moves the name there, also backward.
     /// from::End and from::Time apply only to a new name. A message counts as processed when you request the next one.
+    /// A reader that starts under the name takes it over, and the earlier one stops with `name_refused`.
     std::string name{};
     /// Called from next() or done(): once per outage, when no node has responded for five seconds, and whenever the name
     /// moves backward. By default, the warning is printed to standard error.
@@ -84,6 +85,7 @@ public:
     static Expected<Reader> open(const ReaderOptions& options);
     Reader(Reader&&) noexcept = default;
     Reader& operator=(Reader&&) noexcept = default;
+    /// Unless done() was its last call, a named reader waits up to a second to find out whether another one has taken over its name, and warns if so.
     ~Reader() = default;
 
     /// Returns the next message, or nullopt on timeout. After a timeout, check last_error() to see if the nodes are

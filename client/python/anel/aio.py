@@ -336,4 +336,6 @@ class Reader(ReaderShell):
         return self
 
     async def __aexit__(self, *_: object) -> None:
-        self.close()
+        with self._closing():
+            for step in self._steps_of_close():
+                await self._wait(step)

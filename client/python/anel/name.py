@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import logging
 import re
+import secrets
+import time
 from typing import Any
 
 from .options import Address
@@ -14,7 +16,8 @@ _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,39}")
 
 
 class Name(Asker):
-    """First fetches the committed cursor of the name. After that, each request commits `done`."""
+    """First fetches the committed cursor of the name. After that, each request commits `done`, and the first takes
+    the name over."""
 
     def __init__(self, feeds: list[Address], name: str, *, follows: bool) -> None:
         """`follows` means that the reader has its own position, to which the name moves, also backward.
@@ -31,6 +34,10 @@ class Name(Asker):
         self.committed: Cursor | None = None  # the last known committed cursor; None if the name does not exist
         self.done: Cursor | None = None  # the position after the last processed message
         self.told: Cursor | None = None  # the last value of `done` that a node confirmed
+        self.requests = 0  # how many were sent
+        self.answered = 0  # the number of the last one that a node has answered
+        self.takeover: Unreadable | None = None  # set once another reader has taken the name over
+        self._generation = 0  # 0 until a node has named the name's own
         self._name = name
         self._committing: Cursor | None = None
         self._is_rewinding = False
@@ -45,11 +52,13 @@ class Name(Asker):
         self._committing, self._is_rewinding = self.done, self._must_rewind_to(self.done)
         # A restored ledger may be older than the name.
         may_make = self.committed is None or bool(self.done and self.done.ledger != self.committed.ledger)
-        return [VERSION, "commit", self._name, str(self.done or ""), int(may_make), int(self._is_rewinding)]
+        self.requests += 1
+        generation = [self._generation] if self._generation else []
+        return [VERSION, "commit", self._name, str(self.done or ""), int(may_make), int(self._is_rewinding), *generation]
 
     def take(self, answer: Any) -> bool:
         match answer:
-            case [1, "committed", str(committed), int(is_replica), *_]:
+            case [1, "committed", str(committed), int(is_replica), *more]:
                 found = Cursor.parse(committed) if committed else None
                 if is_replica and len(self._dialer.nodes) > 1:
                     # With a replicated ledger, register the name with the first feed only. Otherwise, it would block
@@ -58,7 +67,9 @@ class Name(Asker):
                     self._dialer.turn_to(self._dialer.nodes[0])
                     self._dialer.set_nodes([self.address])
                 else:
+                    self._check_owner(found, more[0] if more and isinstance(more[0], int) else None)
                     self._take_committed(found)
+                    self.answered = self.requests
                 return True
         raise ValueError("the response does not match the request")
 
@@ -67,6 +78,21 @@ class Name(Asker):
             self.has_fetched = True  # the name is past the end of the ledger, but it is about to move anyway
         else:
             raise error
+
+    def _check_owner(self, found: Cursor | None, generation: int | None) -> None:
+        """A node of 3.0 has no generations, but still shows if the name is ahead."""
+        before, done = self.committed, self._committing
+        is_ahead = not self.follows and self.told and found and before and done and found.ledger == before.ledger and (
+            found.sequence > max(before.sequence, done.sequence))
+        if is_ahead or 0 < self._generation < (generation or 0):
+            last = self.told or before
+            self.takeover = Unreadable(
+                "name_refused", f"another reader has taken over the name {self._name}, so a restart of either one may skip "
+                f"messages. Give each reader its own name; this one has committed up to sequence {last.sequence if last else 0}")
+            raise self.takeover
+        if not self._generation and generation is not None:
+            # Of two readers that have seen the same generation, the later one gets the higher one, if their clocks agree.
+            self._generation = max(generation, time.time_ns() // 1000) + 1 + secrets.randbelow(1000)
 
     def _take_committed(self, found: Cursor | None) -> None:
         before, self.committed, self.has_fetched = self.committed, found, True

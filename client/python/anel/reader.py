@@ -8,7 +8,7 @@ import mmap
 import os
 import selectors
 import sys
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from time import monotonic
 from typing import Any, Iterable, Iterator
 
@@ -21,12 +21,13 @@ from .messages import Message
 from .name import Name
 from .options import check_process, checked_timeout, parse_nodes
 from .outage import OutageWarning
-from .outcome import Error
+from .outcome import Error, Unreadable
 from .resolver import Resolver
-from .tailer import Asker, Conditions, Patterns, Start, Tailer, filter_fields
+from .tailer import Asker, Conditions, Cursor, Patterns, Start, Tailer, filter_fields
 
 LOOK_UP_PAUSE = 0.01  # s, between two checks whether a name has been looked up
 COMMIT_INTERVAL = 0.2  # s, between two commits of a named reader
+CLOSE_TIMEOUT = 1.0  # s, to find out whether another reader has taken over the name
 
 # A cache for getpid(), which costs as much as decoding a message. Linux clears it even if a fork skips Python's hooks.
 _MADV_WIPEONFORK = 18
@@ -124,7 +125,8 @@ class ReaderShell:
         key_file: the key file that `anel key new` created, if the ring uses keys.
         name: commits the cursor under this name, so that retention keeps all unread messages. A start at a cursor, a
             sequence or "oldest" moves the name there, also backward. "end" and a datetime apply only to a new name. A
-            message counts as handled once you read the next one.
+            message counts as handled once you read the next one. A reader that starts under the name takes it over, and
+            the earlier one stops with `name_refused`.
         grep, exclude: a literal string (str or bytes), or a list of them. A payload must contain all of `grep`, and none
             of `exclude`. `ignore_case` and `whole_words` apply to both, like -i and -w of `anel read`.
         client, exclude_client: an id such as "orders", which covers those below it, a shell pattern, or a list of them.
@@ -147,6 +149,7 @@ class ReaderShell:
         self._naming = _Line(self._name, secret) if self._name else self._reading
         self._awaited = self._reading
         self._pass_at = 0.0
+        self._finished_at: Cursor | None = None  # set by done() and close(); nothing can overlap with a reader that has finished
         self._outage = OutageWarning()
         self._process = _cached_process[0] = os.getpid()
 
@@ -162,17 +165,48 @@ class ReaderShell:
         return Error("unreachable", text) if text else None
 
     def close(self) -> None:
-        """Closes the connection. A later read resumes from the same cursor."""
-        if self._process == os.getpid():  # a forked child must not touch the parent's sockets
-            self._reading.close()
-            self._naming.close()
+        """Closes the connection. A later read resumes from the same cursor.
+
+        @raise Unreadable: another reader has taken over the name. To find out, a named reader waits up to a second,
+            unless `done` was its last call.
+        """
+        with self._closing():
+            for step in self._steps_of_close():
+                self._block(step)
+
+    @contextmanager
+    def _closing(self) -> Iterator[None]:
+        try:
+            yield
+        finally:
+            if self._process == os.getpid():  # a forked child must not touch the parent's sockets
+                self._finished_at = self._tailer.position.given
+                self._reading.close()
+                self._naming.close()
+
+    def _steps_of_close(self) -> Iterator[float]:
+        """Commits the last cursor once more. Yields each time to wait."""
+        name = self._name
+        is_reading = self._process == os.getpid() and self._finished_at != self._tailer.position.given
+        if is_reading and name and name.told and not name.takeover:
+            try:
+                yield from (step for step in self._steps_of_commit(name, CLOSE_TIMEOUT) if step is not None)
+            except Unreadable:
+                if name.takeover:
+                    raise
+
+    def _block(self, seconds: float) -> None:
+        with selectors.PollSelector() as selector:
+            for descriptor in self._descriptors():
+                selector.register(descriptor, selectors.EVENT_READ)
+            selector.select(seconds)
 
     def _buffered(self) -> Message | None:
         """Returns the next message if it is here and nothing else is due. This is much quicker than `_steps`."""
         if self._process == _cached_process[0] and (received := self._tailer.position.received):
             if self._name is None:
                 return received.popleft()
-            if self._name.told and monotonic() < self._pass_at:
+            if self._name.told and monotonic() < self._pass_at and not self._name.takeover:
                 return self._tailer.position.next()
         return None
 
@@ -181,7 +215,10 @@ class ReaderShell:
         check_process(self._process)
         timeout = checked_timeout(timeout)
         until = math.inf if timeout is None else monotonic() + timeout
+        self._finished_at = None
         while True:
+            if self._name and self._name.takeover:
+                raise self._name.takeover
             if self._name and not self._name.told:
                 wait = self._take_name(self._name)
             else:
@@ -203,14 +240,25 @@ class ReaderShell:
         """Like `_steps`, but for done(). Yields None once the cursor is committed."""
         check_process(self._process)
         timeout = checked_timeout(timeout)
-        until = math.inf if timeout is None else monotonic() + timeout
         if (name := self._name) and name.told:
             name.done = self._tailer.position.given
-            while name.told != name.done:
-                wait = self._cycle(self._naming)
-                if name.told != name.done and monotonic() >= until:
-                    return
-                yield max(0, min(wait, until - monotonic()))
+            yield from self._steps_of_commit(name, timeout)
+        else:
+            yield None
+
+    def _steps_of_commit(self, name: Name, timeout: float | None) -> Iterator[float | None]:
+        """Asks even if the cursor has not moved, because only a new answer shows whether the name is still ours."""
+        if name.takeover:
+            raise name.takeover
+        until, earlier = math.inf if timeout is None else monotonic() + timeout, name.requests
+        while True:
+            wait = self._cycle(self._naming)
+            if name.told == name.done and name.answered > earlier:
+                self._finished_at = name.done
+                break
+            if monotonic() >= until:
+                return
+            yield max(0, min(wait, until - monotonic()))
         yield None
 
     def _take_name(self, name: Name) -> float:
@@ -262,7 +310,7 @@ class Reader(ReaderShell):
         for step in self._steps(timeout):
             if isinstance(step, Message):
                 return step
-            self._wait(step)
+            self._block(step)
         return None
 
     def done(self, timeout: float | None = None) -> bool:
@@ -274,14 +322,8 @@ class Reader(ReaderShell):
         for step in self._steps_of_done(timeout):
             if step is None:
                 return True
-            self._wait(step)
+            self._block(step)
         return False
-
-    def _wait(self, seconds: float) -> None:
-        with selectors.PollSelector() as selector:
-            for descriptor in self._descriptors():
-                selector.register(descriptor, selectors.EVENT_READ)
-            selector.select(seconds)
 
     def __iter__(self) -> Iterator[Message]:
         return iter(self.read, None)

@@ -224,7 +224,9 @@ void add_search_options(Command& command, ReadFlags& flags) {
 }
 
 void add_output_options(Command& command, ReadFlags& flags) {
-    command.add("-c", &flags.options.only_counts, "Print only the number of matches; like grep, exit with 1 if it is 0")
+    command
+        .add("-c", &flags.options.only_counts,
+             "Print only the number of matches; like grep, exit with 1 if it is 0. A --reader does not move")
         .excludes = {"--exec", "--position"};
     const std::vector<std::string> other_outputs{"-c",           "--short",       "--raw",  "-z",
                                                  "--parse-json", "--show-cursor", "--exec", "--position"};

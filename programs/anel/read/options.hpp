@@ -51,6 +51,7 @@ struct ReadOptions {
 
     [[nodiscard]] bool forwards() const { return !forward.command.empty(); }
     [[nodiscard]] bool saves_position() const { return cursor_file || !reader.empty(); }
+    [[nodiscard]] bool only_counts_backlog() const { return only_counts && !reader.empty(); }
     /// Whether a signal is the normal end.
     [[nodiscard]] bool is_open_ended() const {
         return selection.follow && !selection.last && !messages_max && !rounds_max;

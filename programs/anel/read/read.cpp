@@ -302,7 +302,9 @@ private:
     bool count_without_reading(const Bounds& bounds) {
         const auto& selection = options_.selection;
         const bool takes_all = source_.filter().passes_all() && !options_.messages_max && !options_.rounds_max;
-        if (!options_.only_counts || !takes_all || selection.follow || options_.saves_position()) return false;
+        if (!options_.only_counts || !takes_all || selection.follow ||
+            (options_.saves_position() && !options_.only_counts_backlog()))
+            return false;
         auto search = selection.search;
         search.counted = {examined_->sequence.next(), std::min(bounds.last, selection.last.value_or(bounds.last))};
         const auto found = await_bounds(source_, search);

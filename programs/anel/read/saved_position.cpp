@@ -13,7 +13,10 @@ std::string out_of_range_text(const Bounds& bounds) {
 }
 
 SavedPosition::SavedPosition(ReadOptions& options, NamedReader::Warn warn)
-    : source_{*options.source}, file_{options.cursor_file ? &*options.cursor_file : nullptr}, warn_{std::move(warn)} {
+    : source_{*options.source},
+      file_{options.cursor_file ? &*options.cursor_file : nullptr},
+      warn_{std::move(warn)},
+      only_looks_{options.only_counts_backlog()} {
     if (!options.reader.empty()) named_.emplace(source_, options.reader, options.truth, warn_);
 }
 
@@ -23,7 +26,12 @@ ReadResult<void> SavedPosition::resume(Selection& selection) {
     selection.resume(named_->start());
     // A cursor is routinely a little ahead of its name, but a sequence may be left over from the first run.
     const auto* first = std::get_if<Sequence>(&selection.start);
-    if (const auto& at = named_->committed(); first != nullptr && at && at->sequence.next() < *first) {
+    if (only_looks_ && !named_->committed())
+        warn_(std::format("there is no reader {} yet, so this counts what it would read", named_->name()));
+    if (only_looks_) {
+        named_.reset();
+        file_ = nullptr;
+    } else if (const auto& at = named_->committed(); first != nullptr && at && at->sequence.next() < *first) {
         warn_(std::format("--sequence makes the reader {} skip {}", named_->name(),
                           sequences_text(at->sequence.next(), {first->value - 1})));
     }

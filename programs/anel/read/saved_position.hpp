@@ -33,6 +33,7 @@ private:
     CursorFile* file_;  ///< may be null
     std::optional<NamedReader> named_;
     NamedReader::Warn warn_;
+    bool only_looks_;                  ///< the position is not saved
     std::optional<Cursor> delivered_;  ///< unset until reading has begun, and after output was lost
     std::optional<Cursor> saved_;
     Instant save_at_{};

@@ -13,6 +13,10 @@
 #include "programs/shared/cli/console.hpp"
 
 namespace anel::client {
+class FeedSource;
+}  // namespace anel::client
+
+namespace anel::command {
 
 /// Maps a read error to an exit code.
 [[nodiscard]] inline int read_exit_code(const ReadError& error) {
@@ -20,11 +24,6 @@ namespace anel::client {
     if (error.fault == ReadFault::unreachable) return exit_no_feed;
     return error.fault == ReadFault::no_ledger ? exit_usage : exit_incomplete;
 }
-
-class FeedSource;
-}  // namespace anel::client
-
-namespace anel::command {
 
 struct ChosenSource {
     std::unique_ptr<RetryingSource> source;
