@@ -9,6 +9,8 @@ export class AnelError extends Error {
   code: string;
   /** True if the message may have been stored. Otherwise it was not, and sending it again creates no duplicate. */
   unknown: boolean;
+  /** For a client's `other_history`, the lost sequences: the first, if it is known, and the last that was acknowledged. */
+  lost?: { first: number | null; last: number };
   /** For a reader whose next messages are missing, damaged or replaced, the sequence at which to go on. */
   resume?: number;
 }
@@ -29,12 +31,16 @@ export class Client {
    *   The message is stored after all messages
    *   that were durable before the call, and before all that are sent after it resolves. It is not ordered with messages
    *   that are pending at the same time.
-   * @throws AnelError `idempotency_conflict` (the key was used for a different message), `too_large`, `would_block` or
-   *   `session_retired`, after which the client continues; `closed`, `other_history`, `other_ledger`, `wrong_name`, `needs_key`,
+   * @throws AnelError `idempotency_conflict` (the key was used for a different message), `too_large`, `would_block`,
+   *   `session_retired` or `other_history`, after which the client continues; `closed`, `other_ledger`, `wrong_name`, `needs_key`,
    *   `conflict` or `malformed`, after which every call fails.
    */
   send(message: string | Uint8Array, options?: { idempotencyKey?: string | undefined }): Promise<{ sequence: number | null }>;
-  /** Waits for pending sends, and ends the session. After `timeoutMs` (10,000 by default), they fail with `closed`. */
+  /**
+   * Waits for pending sends, and ends the session. After `timeoutMs` (10,000 by default), they fail with `closed`.
+   * @throws AnelError `other_history` if a restore has lost acknowledged messages, and no send has failed with that. The
+   *   client also emits a process warning with this `code` as soon as it learns of the loss.
+   */
   close(timeoutMs?: number): Promise<void>;
 }
 
@@ -59,7 +65,8 @@ export class Reader implements AsyncIterable<Message> {
    *   starts where its name is, or else at the oldest message.
    * @param options.name commits the cursor under this name, so that retention keeps all unread messages. A start at a cursor,
    *   a sequence or "oldest" moves the name there, also backward; "end" applies only to a new name. A message counts as handled
-   *   once the loop asks for the next one.
+   *   once the loop asks for the next one. A reader that starts under the name takes it over, and the earlier one stops with
+   *   `name_refused`.
    * @param options.keyFile the path of a file from `anel key new`.
    * @throws TypeError if an argument is invalid, or the error from reading the key file.
    */
@@ -73,6 +80,9 @@ export class Reader implements AsyncIterable<Message> {
    * @throws AnelError `name_refused`, `other_history` or `other_ledger`.
    */
   done(timeoutMs?: number): Promise<boolean>;
-  /** Ends the loop, even while it waits for a message. */
-  close(): void;
+  /**
+   * Ends the loop, even while it waits for a message. Unless `done` came last, a named reader then takes up to a second to find out whether another
+   * one has taken over its name, and emits a process warning if so. The promise never rejects.
+   */
+  close(): Promise<void>;
 }

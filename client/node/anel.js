@@ -31,6 +31,7 @@ export class Client {
   #draining = null;
   #closing = null;
   #error = null; // why the client has stopped
+  #loss = null; // the last one that no send has reported
 
   constructor(nodes, { name, keyFile, ...others } = {}) {
     if (Object.keys(others).length) throw new TypeError("invalid options: expected { name, keyFile }");
@@ -72,6 +73,7 @@ export class Client {
     if (this.#link.isConnected) await this.#link.ask(["bye", id, instance], "bye").catch(() => {}); // or it is evicted later
     clearTimeout(timer);
     stop();
+    if (this.#loss) throw this.#loss;
   }
 
   #newSession() {
@@ -80,21 +82,34 @@ export class Client {
   }
 
   async #drain() {
-    while (this.#nextQueue.length) {
+    while (this.#nextQueue.length || this.#batch.length) {
       await nextTurn(); // lets the messages of this turn of the event loop share a batch
       try {
         await this.#link.retry(() => this.#push());
       } catch (error) {
-        if (error.code !== "session_retired") {
+        if (error.code === "other_history") {
+          this.#acceptLoss(error);
+        } else if (error.code !== "session_retired") {
           this.#stop(error);
           break;
+        } else if (!this.#batch[0]?.key) {
+          this.#abandonBatch(error); // a new session could store it a second time
         }
-        if (!this.#batch[0]?.key) this.#abandonBatch(error); // a new session could store it a second time
         this.#newSession();
         this.#link.switchNode();
       }
     }
     this.#draining = null;
+  }
+
+  /** A restore has lost acknowledged messages. The next hello still names a position, because an even older backup may follow. */
+  #acceptLoss(error) {
+    error.lost.last = Number(this.#cursor.split(":")[1]);
+    const warning = Object.assign(new Error(error.message), { name: "AnelWarning", code: error.code, lost: error.lost });
+    process.emitWarning(warning);
+    this.#loss = this.#batch.length ? this.#loss : error;
+    this.#abandonBatch(error);
+    this.#cursor = `${error.ledger}:${(error.lost.first ?? 1) - 1}:`;
   }
 
   async #hello() {
@@ -104,7 +119,9 @@ export class Client {
     this.#cursor ??= `${this.#ledger}:0:`;
     const { id, instance, sent, epoch } = this.#session;
     const hello = ["hello", id, instance, sent, sent ? epoch : 0, this.#cursor, { ephemeral: 1 }];
-    const [, last, , facts] = await this.#link.ask(hello, "welcome");
+    const [, last, , facts] = await this.#link.ask(hello, "welcome").catch((error) => {
+      throw Object.assign(error, { ledger: this.#ledger });
+    });
     if (!sent) Object.assign(this.#session, { acked: last, epoch: facts.session_epoch });
     else if (facts.session_epoch !== epoch) throw new AnelError("session_retired", "the session has ended");
     this.#limits = facts;
@@ -194,8 +211,8 @@ export class Client {
     if (rejection) throw rejection;
   }
 
-  #abandonBatch({ code, message }) {
-    const error = new AnelError(code, `${message} (this message may or may not be stored)`, { unknown: true });
+  #abandonBatch({ code, message, lost }) {
+    const error = new AnelError(code, `${message} (this message may or may not be stored)`, { unknown: true, ...(lost && { lost }) });
     for (const { reject } of this.#batch.splice(0)) reject(error);
   }
 

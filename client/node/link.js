@@ -110,7 +110,8 @@ export class Link {
       if (kind !== "reject") continue;
       const isFeed = typeof fields[1] === "string";
       const [code, text, resume] = isFeed ? fields : fields.slice(2, 4);
-      throw new AnelError(code, `${this.#nodes[0]}: ${text}`, resume && { resume });
+      const lost = !isFeed && code === "other_history" && { lost: { first: fields[1] || null } };
+      throw new AnelError(code, `${this.#nodes[0]}: ${text}`, lost || (resume && { resume }));
     }
   }
 

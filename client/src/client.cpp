@@ -74,4 +74,8 @@ std::string Client::node() const { return shell_->get(&Session::node); }
 std::optional<ClientError> Client::ended() const { return shell_->ended(); }
 std::optional<ClientError> Client::last_error() const { return shell_->last_error(); }
 
+bool precedes_session(Client& client, const Durable& stored) {
+    return stored.acked_round <= shell_of(client).session_state().session_epoch;
+}
+
 }  // namespace anel::client

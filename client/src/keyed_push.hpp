@@ -12,5 +12,7 @@ namespace anel::client {
 /// @return the ordinal, or `too_large`, `would_block`, or the error that stopped the client
 std::expected<Ordinal, Refused> post_keyed(Client& client, const IdempotencyKey& key,
                                            std::span<const std::string_view> payloads, Timestamp timestamp);
+/// Whether a keyed push was stored before the client's session began, so that this one was a repeat.
+[[nodiscard]] bool precedes_session(Client& client, const Durable& stored);
 
 }  // namespace anel::client

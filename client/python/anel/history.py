@@ -20,7 +20,7 @@ class History:
         self._dialer = dialer
         self._named = list(dialer.nodes)
         self._learn_nodes = learn_nodes
-        self._ledger = known.ledger  # the ledger id last reported by a node of our ring, or 0
+        self.ledger = known.ledger  # the ledger id last reported by a node of our ring, or 0
         self._living: Sequence[str] = ()  # the live nodes last reported by a node of our ring
         self.former_ledgers = former_ledgers  # superseded ledgers, which the client must never use again
         # The time and the dialer's `failed_turns` when a node first reported that `known` is missing.
@@ -37,9 +37,9 @@ class History:
             self.known = wire.ClientCursor(ring.ledger)
         is_former = ring.ledger in self.former_ledgers
         if self.known.is_related(ring.ledger) and not is_former:
-            self._ledger, self._living = ring.ledger, ring.nodes
+            self.ledger, self._living = ring.ledger, ring.nodes
             # An adopted backup that runs alongside the original ring must not replace our list of that ring's nodes.
-            if self._ledger == self.known.ledger:
+            if self.ledger == self.known.ledger:
                 self._learn_nodes(self._living)
             return ""
         what = "still uses the data folder from before a restore" if is_former else "belongs to another ring"
@@ -48,13 +48,13 @@ class History:
 
     def acked(self, ack: wire.Ack | wire.KeyedAck) -> None:
         if ack.sequence >= self.known.sequence:  # the ack of a repeat names an older message
-            self.known = wire.ClientCursor(self._ledger, ack.sequence, ack.hash)
+            self.known = wire.ClientCursor(self.ledger, ack.sequence, ack.hash)
 
     def switch_ledger(self) -> None:
         """Switches to the current node's ledger if `anel repair --adopt` has given it a new id."""
-        if self._ledger != self.known.ledger:
+        if self.ledger != self.known.ledger:
             self.former_ledgers |= {self.known.ledger}
-            self.known = self.known._replace(ledger=self._ledger)
+            self.known = self.known._replace(ledger=self.ledger)
             self._learn_nodes(self._living)
 
     def record_lacking(self) -> None:
@@ -83,5 +83,5 @@ class History:
         """Moves the cursor back to before `first`, the first lost sequence, or to the start if that is unknown."""
         self.switch_ledger()
         # Later hellos still carry a cursor, without a hash, because an even older backup may be restored next.
-        self.known = wire.ClientCursor(self._ledger, first - 1 if first else 0)
+        self.known = wire.ClientCursor(self.ledger, first - 1 if first else 0)
         self.forget_suspected_loss()

@@ -118,7 +118,7 @@ Command send_command() {
     add_key_option(command, options->key_file);
     command.add("--first-node", &options->first_node, "Index of the node to try first, counting from 0", "N");
     command.add("--stay", &options->stay, "In fast mode, stay at that node instead of switching to the token holder");
-    command.add("--timeout", in_seconds(timeout.get(), 0, 3650 * day_ms),
+    command.add("--timeout", as_timeout(timeout.get(), 0),
                 "Give up after waiting this long for an ack (default: 30, but never while the input is an open pipe)",
                 "SECONDS");
     command.add("--json", &options->json, "Print the summary as one JSON object");

@@ -252,12 +252,15 @@ Result<bool> LineReader::skip_to(std::uint64_t bytes) {
     return true;
 }
 
+Result<bool> LineReader::leads_to(const Prefix& end) {
+    const auto bytes = end.bytes - position_.bytes;
+    return end.bytes >= position_.bytes && ANEL_TRY(need(bytes)) && hash_with(text_.substr(0, bytes)) == end.hash;
+}
+
 /// Skips the stored messages of a partially stored batch. The whole batch is verified, because only its final hash is
 /// known.
 Result<bool> LineReader::pass_begun(const SavedBatch& batch, std::uint64_t messages) {
-    const auto bytes = batch.end.bytes - batch.begin;
-    if (!ANEL_TRY(pass_bytes(batch.begin)) || !ANEL_TRY(need(bytes))) return false;
-    if (hash_with(text_.substr(0, bytes)) != batch.end.hash) return false;
+    if (!ANEL_TRY(pass_bytes(batch.begin)) || !ANEL_TRY(leads_to(batch.end))) return false;
     return pass_lines(position_.lines + batch.lines_in(messages, position_.lines));
 }
 
@@ -354,7 +357,7 @@ Result<void> LineReader::begin_text() {
     return {};
 }
 
-Result<ReadLines> LineReader::take(std::size_t message_bytes, std::string_view prefix) {
+Result<ReadLines> LineReader::take(std::size_t message_bytes, std::string_view prefix, std::uint64_t most) {
     ANEL_TRY(begin_text());
     const auto line_bytes = message_bytes - prefix.size();
     CutText cut;
@@ -365,7 +368,7 @@ Result<ReadLines> LineReader::take(std::size_t message_bytes, std::string_view p
         if (first_line(text_, wanted_.separator, piece_bytes).size() > piece_bytes)
             return give_piece(next_piece(text_, piece_bytes), PieceEnd::inside_line, prefix);
     } else {
-        cut = cut_text(text_.substr(0, batch_bytes_max), wanted_.separator, line_bytes, UINT64_MAX);
+        cut = cut_text(text_.substr(0, batch_bytes_max), wanted_.separator, line_bytes, most);
         // A line that is longer than a batch gets a batch of its own, and the buffer grows until it holds one message.
         if (cut.messages.empty()) cut = cut_text(text_, wanted_.separator, line_bytes, 1);
     }
@@ -374,6 +377,26 @@ Result<ReadLines> LineReader::take(std::size_t message_bytes, std::string_view p
     const auto count = cut.messages.size();
     auto lines = ANEL_TRY(give({{}, std::move(cut.messages)}, cut.bytes, count));
     add_prefix(prefix, lines.messages);
+    return lines;
+}
+
+Result<ReadLines> LineReader::take_again(const Prefix& end, std::uint64_t most, std::size_t message_bytes,
+                                         std::string_view prefix) {
+    fill_bytes_ = std::max(fill_bytes_, message_bytes + 2);
+    const auto bytes = std::min<std::uint64_t>(end.bytes - std::min(end.bytes, position_.bytes), fill_bytes_);
+    if (bytes == 0 || !ANEL_TRY(need(bytes))) return ReadLines{};
+    if (text_.substr(0, bytes).contains(wanted_.separator)) return take(message_bytes, prefix, most);
+    // This is a piece of a long line, or a line that was sent before it had ended.
+    const auto piece_bytes = message_bytes - prefix.size() - piece_mark_bytes_max;
+    ANEL_TRY(need(message_bytes + 2));
+    if (first_line(text_, wanted_.separator, piece_bytes).size() > piece_bytes &&
+        next_piece(text_, piece_bytes).size() == bytes)
+        return give_piece(text_.substr(0, bytes), PieceEnd::inside_line, prefix);
+    const auto later_bytes = text_.size() - bytes;
+    text_.remove_suffix(later_bytes);
+    auto lines = take_rest(message_bytes, prefix);
+    text_ = {text_.data(), text_.size() + later_bytes};
+    fill_bytes_ = std::max(fill_bytes_, text_.size());
     return lines;
 }
 

@@ -72,7 +72,12 @@ public:
     /// Returns complete lines from the buffer, or one piece of a line. The input file is synced first, so that a power
     /// failure cannot remove lines from it that we have already sent.
     /// @param prefix  put before each line; at most half of `message_bytes`
-    Result<ReadLines> take(std::size_t message_bytes, std::string_view prefix = {});
+    Result<ReadLines> take(std::size_t message_bytes, std::string_view prefix = {}, std::uint64_t most = UINT64_MAX);
+    /// Returns up to `most` of the messages that an earlier reader has taken before `end`, or none if the input is too short.
+    Result<ReadLines> take_again(const Prefix& end, std::uint64_t most, std::size_t message_bytes,
+                                 std::string_view prefix);
+    /// Returns whether the input has this hash at this offset, which is at most a batch ahead.
+    Result<bool> leads_to(const Prefix& end);
     /// Returns the remainder of the buffer after take() as one message.
     Result<ReadLines> take_rest(std::size_t message_bytes, std::string_view prefix = {});
 
@@ -148,6 +153,11 @@ private:
     bool at_end_ = false;
     bool changed_ = false;
 };
+
+/// Returns what `--with-filename` puts before each line. A very long path is cut, so that half of a message remains for the line.
+[[nodiscard]] inline std::string filename_prefix(const std::string& name, std::size_t message_bytes) {
+    return name.substr(0, message_bytes / 2) + ":";
+}
 
 /// Finds the size of a file without its trailing zeros. Initialize `bytes` to the file size; it is updated in place.
 /// Each call skips sparse regions and reads at most 16 MiB. Returns false if another call is needed.

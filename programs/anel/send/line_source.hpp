@@ -29,6 +29,9 @@ public:
     /// Returns the next batch, waiting at most `wait`. The batch may be empty.
     /// Also fails with `bad_configuration` if the input of `--resume` was changed while it was being read.
     virtual Result<ReadLines> next(std::size_t piece_bytes, std::chrono::milliseconds wait) = 0;
+    /// Returns a reader at the start of a file that may have the lines of this entry, the likeliest first. The pointer is
+    /// null if that file cannot be read, and there is none once all attempts are used up.
+    virtual std::optional<std::shared_ptr<LineReader>> reread(std::uint64_t key, std::size_t attempt) = 0;
     /// Called instead of next() while the ring is not accepting messages.
     virtual void keep_up() {}
     /// Tells an unbounded source to stop once it has delivered its current contents.

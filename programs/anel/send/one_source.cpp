@@ -8,15 +8,40 @@
 namespace anel::command {
 namespace {
 
+Result<LineReader> open_reader(const SendOptions& options) {
+    const bool named = !options.file.empty();
+    const auto name = named ? options.file : "standard input";
+    auto file = named ? File::open_input(name) : File::standard_input();
+    if (!file)
+        return failure(ErrorCode::bad_configuration,
+                       std::format("{}: cannot be read: {}", name, reason_of(file.error())));
+    return LineReader::of_input(std::move(*file), {name, options.separator(), options.timeout_s});
+}
+
 class OneSource final : public LineSource {
 public:
     OneSource(LineReader reader, const SendOptions& options, SendState& state)
-        : reader_{std::move(reader)}, is_finished_{options.finished}, state_{state} {}
+        : shared_{std::make_shared<LineReader>(std::move(reader))},
+          options_{options},
+          is_finished_{options.finished},
+          state_{state} {}
 
     Result<void> catch_up() override {
         // The state has a single file entry. Its key is 0, which matches the default value of SavedBatch::file.
-        if (!ANEL_TRY(reader_.pass_counted(state_.files.change(0)))) return differs(state_.durable_lines(0));
+        has_caught_up_ = true;
+        if (!was_reread_ && !ANEL_TRY(reader_.pass_counted(state_.files.change(0))))
+            return differs(state_.durable_lines(0));
         return skip_named_lines(reader_, state_, 0);
+    }
+
+    /// A pipe can be read only once, so the lost lines are taken on the way to the new ones.
+    std::optional<std::shared_ptr<LineReader>> reread(std::uint64_t, std::size_t attempt) override {
+        std::error_code ignored;
+        if (attempt > 0) return std::nullopt;
+        if (!std::filesystem::is_regular_file(options_.file, ignored))
+            return has_caught_up_ || std::exchange(was_reread_, true) ? nullptr : shared_;
+        auto reader = open_reader(options_);
+        return reader ? std::make_shared<LineReader>(std::move(*reader)) : nullptr;
     }
 
     Result<ReadLines> next(std::size_t piece_bytes, std::chrono::milliseconds wait) override {
@@ -57,7 +82,11 @@ private:
                                            lines + 1));
     }
 
-    LineReader reader_;
+    std::shared_ptr<LineReader> shared_;
+    LineReader& reader_ = *shared_;
+    const SendOptions& options_;
+    bool has_caught_up_ = false;
+    bool was_reread_ = false;  ///< `reader_` has passed all lines that were sent
     bool is_finished_;
     SendState& state_;
     bool has_ended_ = false;
@@ -66,14 +95,7 @@ private:
 }  // namespace
 
 Result<std::unique_ptr<LineSource>> open_one_source(const SendOptions& options, SendState& state) {
-    const bool named = !options.file.empty();
-    const auto name = named ? options.file : "standard input";
-    auto file = named ? File::open_input(name) : File::standard_input();
-    if (!file)
-        return failure(ErrorCode::bad_configuration,
-                       std::format("{}: cannot be read: {}", name, reason_of(file.error())));
-    auto reader = ANEL_TRY(LineReader::of_input(std::move(*file), {name, options.separator(), options.timeout_s}));
-    return std::make_unique<OneSource>(std::move(reader), options, state);
+    return std::make_unique<OneSource>(ANEL_TRY(open_reader(options)), options, state);
 }
 
 }  // namespace anel::command

@@ -286,7 +286,9 @@ Result<int> send_plainly(const SendOptions& options) {
     const auto ended = client.ended();  // before close(), which also ends the client
     (void)client.close(leave ? 2s : 0s, leave ? client::OnClose::end_session : client::OnClose::keep_session);
     sender.print_sequences();
-    const int exit_code = print_send_summary(options, client, tally.result(), took.count());
+    auto result = tally.result();
+    result.is_repeat = is_keyed && result.durable > 0 && precedes_session(client, result.last);
+    const int exit_code = print_send_summary(options, client, result, took.count());
     if (!pushed && ended && exit_code == exit_success)  // no message has failed, so the summary does not say why
         return fail("send", to_text(*ended) + "; the rest of the input was not sent", exit_send_refused);
     return pushed ? exit_code : fail("send", pushed.error(), std::max(exit_code, exit_send_refused));

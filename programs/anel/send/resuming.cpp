@@ -20,6 +20,7 @@
 #include "programs/anel/send/ack_timeout.hpp"
 #include "programs/anel/send/follow/follower.hpp"
 #include "programs/anel/send/line_source.hpp"
+#include "programs/anel/send/lost_lines.hpp"
 #include "programs/anel/send/options.hpp"
 #include "programs/anel/send/state.hpp"
 #include "programs/anel/send/summary.hpp"
@@ -45,31 +46,31 @@ std::string restart_choices(const SendState& state) {
         doubled, at_any_line);
 }
 
-/// After the ring has lost data, asks it how many of our messages it still has. Returns nothing if that cannot be
-/// determined. The query takes over the client's session. That is harmless, because the session can no longer be
-/// resumed from the saved state anyway.
-std::optional<std::uint64_t> count_in_ring(const SendState& state, const SendOptions& options) {
+/// After the ring has lost data, takes the session over, and returns a producer's state that counts the messages that are
+/// left. Returns nothing if that cannot be determined.
+std::optional<std::string> state_in_ring(const SendState& state, const SendOptions& options) {
     const auto before = client::parse_producer_state(state.producer);
     const auto wanted = client_options(options);
     if (!before || !wanted) return std::nullopt;
     const auto forget = [](const std::string&) { return std::expected<void, std::string>{}; };
-    auto asking = client::Producer::open(*wanted, {client::Producer::state_at(0), forget});
+    const client::ProducerState reset{
+        .is_reset = true, .cursor = {before->cursor.ledger, {}}, .former_ledgers = before->former_ledgers};
+    auto asking = client::Producer::open(*wanted, {client::to_text(reset), forget});
     const std::chrono::duration<double> timeout{std::clamp(options.timeout_s, 5.0, 3600.0)};
     if (!asking || !asking->resume(std::chrono::ceil<std::chrono::milliseconds>(timeout))) return std::nullopt;
-    const auto last = client::parse_producer_state(asking->progress().state).value_or(*before).last;
-    if (last >= before->last) return std::nullopt;
-    return before->count - std::min(before->count, before->last.value - last.value);
+    auto after = client::parse_producer_state(asking->progress().state).value_or(*before);
+    if (before->count + after.last.value > state.saved_count() + before->last.value) return std::nullopt;
+    after.count = std::max(before->count + after.last.value, before->last.value) - before->last.value;
+    return client::to_text(after);
 }
 
 /// Suggests how to resend the lost lines. If long lines were split, the suggested line is slightly too early.
-std::string resend_hint(const SendState& state, const SendOptions& options) {
-    const auto count = count_in_ring(state, options);
-    if (!count) return {};
+std::string resend_hint(const SendState& state, const SendOptions& options, std::uint64_t count) {
     std::vector<std::uint64_t> sources;  // files that may contain the lost lines
     for (const auto& [key, file] : state.files.all()) {
         if (!file.is_copy && !file.is_skipped && !file.finished && state.durable_lines(key) > 0) sources.push_back(key);
     }
-    const auto lost = state.durable - std::min(state.durable, *count);
+    const auto lost = state.durable - std::min(state.durable, count);
     const auto lines = sources.size() == 1 ? state.durable_lines(sources.front()) : 0;
     if (lost == 0) return {};
     if (lost > lines && !options.resume) {
@@ -83,15 +84,16 @@ std::string resend_hint(const SendState& state, const SendOptions& options) {
                        plural(lost, "lost line"), where);
 }
 
+std::unexpected<Error> refuse_loss(const std::string& why, const std::string& best, const std::string& ways) {
+    auto refusal = refuse_to_guess("lost: " + why, best, ways);
+    refusal.error().code = ErrorCode::modified_externally;
+    return refusal;
+}
+
 /// Explains the error and how to recover. Returns `bad_configuration` if the sender cannot determine which lines are
 /// stored, and `modified_externally` if acknowledged lines were lost.
-std::unexpected<Error> explain(const client::ClientError& error, const SendState& state, const StateFile& file,
-                               const SendOptions& options) {
-    if (error.code == Code::other_history) {
-        auto refusal = refuse_to_guess("lost: " + error.text, "", resend_hint(state, options) + restart_choices(state));
-        refusal.error().code = ErrorCode::modified_externally;
-        return refusal;
-    }
+std::unexpected<Error> explain(const client::ClientError& error, const SendState& state, const StateFile& file) {
+    if (error.code == Code::other_history) return refuse_loss(error.text, "", restart_choices(state));
     if (error.code == Code::session_retired) {
         return refuse_to_guess(std::format("the ring no longer has a session for client id '{}': the session was idle "
                                            "for too long, or a backup was restored",
@@ -183,6 +185,7 @@ Result<void> restart_at(const SendOptions& options, StateFile& file, const std::
         if (!options.resume) ANEL_TRY(open_follower(options, state, {.state_file = file.name()}));
     } else if (saved && saved->source == state.source && (saved->runs > 0 || saved->restarts)) {
         state = *saved;
+        state.history.clear();  // the ring may lack some of those messages
     } else {
         return failure(
             ErrorCode::bad_configuration,
@@ -209,8 +212,13 @@ public:
             return fail("send", started.error(),
                         code == ErrorCode::modified_externally ? exit_send_unknown : exit_send_refused);
         }
-        const auto pushed = push_all();
-        const auto finished = finish();
+        Result<void> pushed;
+        Result<void> restarted;
+        do {
+            pushed = push_all();
+            await_acks();
+        } while (pushed && has_met_restore() && (restarted = start()));
+        const auto finished = restarted ? finish() : restarted;
         print_summary();
         int code = source_.possible_losses() > 0 ? exit_send_unknown : exit_success;
         if (!pushed) code = fail("send", pushed.error(), std::max(code, exit_send_refused));
@@ -221,35 +229,98 @@ public:
 private:
     using Clock = std::chrono::steady_clock;
 
+    [[nodiscard]] bool has_met_restore() const {
+        return producer_ && producer_->ended() && producer_->ended()->code == Code::other_history;
+    }
+
+    /// Connects, and sends what the ring has lost. It runs again if the ring is restored meanwhile.
     Result<void> start() {
-        const auto save = [this](const std::string& producer_state) {
-            state_.producer = producer_state;
-            return file_.save(state_).transform_error(&Error::message);
-        };
-        auto wanted = ANEL_TRY(client_options(options_));
-        auto opened = client::Producer::open(std::move(wanted), {state_.producer, save, state_.saved_count()});
-        if (!opened) return explain(opened.error(), state_, file_, options_);
-        producer_ = std::move(*opened);
-        first_ = ANEL_TRY(resume());
-        state_.settle(first_);
-        state_.drop_batches();
+        std::uint64_t count = ANEL_TRY(resume());
+        if (!has_started_) {
+            state_.settle(std::max(count, state_.durable));
+            state_.drop_batches();
+            first_ = count;
+        }
+        piece_bytes_ = producer_->max_message_bytes();
+        first_ = std::min(first_, count);
+        if (count < state_.saved_count()) ANEL_TRY(send_lost_lines(count));
+        if (std::exchange(has_started_, true)) return {};
         ANEL_TRY(source_.catch_up());
         state_.restarts = false;
         ++state_.runs;
-        piece_bytes_ = producer_->max_message_bytes();
         record_acks();
         return file_.save(state_);
     }
 
+    Result<void> open_producer() {
+        const auto save = [this](const std::string& producer_state) {
+            state_.producer = producer_state;
+            return file_.save(state_).transform_error(&Error::message);
+        };
+        if (producer_) (void)producer_->close({});
+        auto wanted = ANEL_TRY(client_options(options_));
+        auto opened = client::Producer::open(std::move(wanted), {state_.producer, save, state_.saved_count()});
+        if (!opened) return explain(opened.error(), state_, file_);
+        producer_ = std::move(*opened);
+        trust_count(*producer_);
+        last_progress_ = Clock::now();
+        return {};
+    }
+
     Result<std::uint64_t> resume() {
+        ANEL_TRY(open_producer());
         while (true) {
             ANEL_TRY(keep_up());
             const auto count = producer_->resume(wait_before_acks);
             if (count) return *count;
-            if (count.error().code != Code::timeout) return explain(count.error(), state_, file_, options_);
+            if (const auto left = has_met_restore() ? state_in_ring(state_, options_) : std::nullopt) {
+                state_.producer = *left;
+                ANEL_TRY(open_producer());
+            } else if (count.error().code != Code::timeout) {
+                return explain(count.error(), state_, file_);
+            }
             if (must_stop_reading() || gives_up())
                 return failure(ErrorCode::unreachable, "nothing was sent" + why_stuck());
         }
+    }
+
+    /// Posts the messages after `count` again, under the same numbers.
+    Result<void> send_lost_lines(std::uint64_t count) {
+        const auto lost = state_.saved_count() - count;
+        const auto refuse = [&](const std::string& why) {
+            await_acks();
+            static_cast<void>(file_.save(state_));  // the next run can also ask the ring again
+            const bool was_pipe = has_started_ && options_.resume;
+            return refuse_loss(std::format("the ring was restored without the last {}, and {}",
+                                           plural(state_.saved_count() - count, "message"), why),
+                               was_pipe ? "run the same command again, with the input from its first line" : "",
+                               resend_hint(state_, options_, count) + restart_choices(state_));
+        };
+        LostLines lines{source_, state_, count, piece_bytes_, options_.with_filename};
+        if (!lines.is_recorded()) return refuse("the state file does not reach back that far");
+        for (bool has_warned = false; lines.has_more() && record_acks();) {
+            const auto messages = lines.next();
+            if (!messages) return refuse(messages.error().cause);
+            if (!std::exchange(has_warned, true))
+                print_send_notice(std::format("the ring was restored without the last {}; sending the lost lines again",
+                                              plural(lost, "message")));
+            while (!producer_->wait_for_capacity(ring_wait)) {
+                if (must_stop_reading() || (record_acks() && gives_up()))
+                    return failure(ErrorCode::unreachable,
+                                   "stopped before all lost lines were sent again" + why_stuck());
+            }
+            ANEL_TRY(post(count + 1, std::vector<std::string_view>{messages->begin(), messages->end()}));
+            count += messages->size();
+        }
+        if (const auto ended = producer_->ended()) return explain(*ended, state_, file_);
+        return {};
+    }
+
+    /// The caller learns from record_acks() whether the producer has stopped.
+    Result<void> post(std::uint64_t first, std::span<const std::string_view> messages) {
+        const auto taken = producer_->post(first, messages, options_.timestamp.value_or(moment_now().wall_us));
+        if ((taken && taken->count() == messages.size()) || producer_->ended()) return {};
+        return failure(ErrorCode::too_large, "the current node has a lower message size limit than the first node");
     }
 
     Result<void> push_all() {
@@ -261,25 +332,19 @@ private:
             const bool has_capacity = state_.batches.size() < open_batches_max
                                           ? producer_->wait_for_capacity(ring_wait)
                                           : producer_->flush(ring_wait).has_value();
-            if (record_acks() && !state_.batches.empty() && gives_up())
+            if (record_acks() && acked_ < state_.saved_count() && gives_up())
                 return failure(ErrorCode::unreachable, "stopped before the end of the input");
             if (!has_capacity) {
                 ANEL_TRY(keep_up());
                 continue;
             }
             const auto lines = ANEL_TRY(source_.next(piece_bytes_, saved_batches ? wait_before_acks : wait_while_idle));
-            if (!record_acks()) break;
+            record_acks();
             const auto first = state_.saved_count() + 1;
             if (!lines.messages.empty()) state_.batches.push_back(lines.batch);
             ANEL_TRY(file_.save(state_));
             saved_batches = !state_.batches.empty();
-            const auto taken =
-                producer_->post(first, lines.messages, options_.timestamp.value_or(moment_now().wall_us));
-            if (!taken || taken->count() < lines.messages.size()) {
-                if (producer_->ended()) break;
-                return failure(ErrorCode::too_large,
-                               "the current node has a lower message size limit than the first node");
-            }
+            ANEL_TRY(post(first, lines.messages));
             if (ANEL_TRY(source_.has_ended())) return {};
         }
         return {};
@@ -295,8 +360,7 @@ private:
                                       std::max(options_.grace_period_s - time_for_acks_s, options_.grace_period_s / 2);
     }
 
-    /// Waits for the remaining acks, and returns an error if any are missing.
-    Result<void> finish() {
+    void await_acks() {
         auto signal_seen = signalled_at_;
         const auto time_after_signal_s = options_.resume ? time_for_acks_s : options_.grace_period_s;
         while (!producer_->flush(ring_wait) && record_acks()) {
@@ -304,15 +368,20 @@ private:
             if (signal_seen ? seconds_since(*signal_seen) >= time_after_signal_s : timeout_.has_expired(last_progress_))
                 break;
         }
+        record_acks();
+    }
+
+    /// Returns an error if any acks are missing.
+    Result<void> finish() {
         const auto ended = producer_->ended();
         const auto why = why_stuck();
         (void)producer_->close({});
         record_acks();
         ANEL_TRY(file_.save(state_));
-        if (ended) return explain(*ended, state_, file_, options_);
-        if (state_.batches.empty()) return {};
+        if (ended) return explain(*ended, state_, file_);
+        if (acked_ == state_.saved_count()) return {};
         return failure(ErrorCode::unreachable,
-                       std::format("no ack for {}{}", plural(state_.saved_count() - state_.durable, "message"), why),
+                       std::format("no ack for {}{}", plural(state_.saved_count() - acked_, "message"), why),
                        Hint::on_own_line("run the same command again to send the remaining lines without duplicates"));
     }
 
@@ -324,11 +393,11 @@ private:
     /// Copies the producer's progress into the state. Returns false if the producer has stopped.
     bool record_acks() {
         auto progress = producer_->progress();
-        if (progress.count > state_.durable || state_.batches.empty()) {
+        if (std::exchange(acked_, progress.count) < progress.count || acked_ == state_.saved_count()) {
             last_progress_ = Clock::now();
             if (std::exchange(has_warned_, false)) print_send_notice("the ring is responding again");
         }
-        state_.settle(progress.count);
+        state_.settle(std::max(acked_, state_.durable));
         state_.producer = std::move(progress.state);
         last_sequence_ = progress.last_sequence;
         return !producer_->ended();
@@ -357,7 +426,7 @@ private:
     }
 
     void print_summary() const {
-        const auto durable = state_.durable - first_;
+        const auto durable = acked_ - std::min(acked_, first_);
         std::uint64_t lines = 0;
         std::uint64_t newest_ns = 0;
         for (const auto& [key, file] : state_.files.all()) {
@@ -385,7 +454,9 @@ private:
     std::optional<client::Producer> producer_;
     std::size_t piece_bytes_ = 0;
     Sequence last_sequence_;
-    std::uint64_t first_ = 0;  ///< the message count at the start of this run
+    std::uint64_t first_ = 0;  ///< the message count at the start of this run, or after a restore if that is lower
+    std::uint64_t acked_ = 0;  ///< less than the state's count while lost lines are sent again
+    bool has_started_ = false;
     Clock::time_point begun_ = Clock::now();
     Clock::time_point last_progress_ = begun_;
     std::optional<Clock::time_point> signalled_at_;  ///< when a signal was noticed

@@ -5,9 +5,11 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <cstdlib>
 #include <format>
+#include <ranges>
 #include <utility>
 
 #include "common/base/assert.hpp"
@@ -57,6 +59,20 @@ nlohmann::json without_defaults(const FileEntry& file) {
     return fields;
 }
 
+/// A line has only the entries that have changed since the line before.
+void apply_history(const nlohmann::json& json, SendState& state) {
+    auto& history = state.history;
+    const auto begin = json.at("begin").get<std::uint64_t>();
+    for (; state.history_begin < begin && !history.empty(); ++state.history_begin) history.pop_front();
+    state.history_begin = begin;
+    history.resize(std::min<std::uint64_t>(history.size(), json.at("from").get<std::uint64_t>() - begin));
+    for (const auto& entry : json.at("entries")) {
+        const auto [file, first, lines_before, bytes, lines, hash, messages] =
+            entry.get<std::array<std::uint64_t, 7>>();
+        history.push_back({file, first, lines_before, {bytes, lines, hash}, messages});
+    }
+}
+
 }  // namespace
 
 bool Fingerprint::agrees_with(const Fingerprint& other) const {
@@ -70,12 +86,31 @@ std::uint64_t SendState::saved_count() const {
     return last;
 }
 
+void SendState::add_to_history(const SavedBatch& batch, std::uint64_t messages) {
+    constexpr std::uint64_t entry_bytes = 4UZ * 1024 * 1024;  // the lines of an entry are read again in one piece
+    constexpr std::size_t entries_max = 100'000;
+    const auto known = files.all().find(batch.file);
+    const auto lines_before = known != files.all().end() ? known->second.counted.lines : 0;
+    auto* last = history.empty() ? nullptr : &history.back();
+    const bool follows = last != nullptr && last->file == batch.file && batch.begin <= last->end.bytes &&
+                         lines_before == last->lines_before + last->messages && lines_before <= last->end.lines &&
+                         batch.end.lines == lines_before + batch.messages;
+    if (follows && (batch.begin < last->end.bytes || batch.begin - last->begin < entry_bytes)) {
+        last->end = batch.end;
+        last->messages += messages;
+    } else {
+        history.push_back({batch.file, batch.begin, lines_before, batch.end, messages});
+    }
+    for (; history.size() > entries_max; ++history_begin) history.pop_front();
+}
+
 void SendState::settle(std::uint64_t last) {
     ANEL_ASSERT(last >= durable);
     ANEL_ASSERT(last <= saved_count());
     durable = last;
     for (; !batches.empty() && count + batches.front().messages <= last; batches.pop_front()) {
         count += batches.front().messages;
+        add_to_history(batches.front(), batches.front().messages);
         auto& file = files.change(batches.front().file);
         file.counted = batches.front().end;
         if (file.first_batch.bytes == 0) file.first_batch = file.counted;
@@ -84,6 +119,7 @@ void SendState::settle(std::uint64_t last) {
 
 void SendState::drop_batches() {
     if (durable > count) {
+        add_to_history(batches.front(), durable - count);
         auto& file = files.change(batches.front().file);
         file.begun = batches.front();
         file.begun_messages = durable - count;
@@ -115,12 +151,18 @@ std::string escaped_for_state(std::string_view text) {
     return escaped;
 }
 
-std::string line_of_state(const SendState& state, const std::set<std::uint64_t>& keys) {
+std::string line_of_state(const SendState& state, const std::set<std::uint64_t>& keys, std::uint64_t history_from) {
     nlohmann::json json(state);
     json["version"] = state_version;
     auto& files = json["files"] = nlohmann::json::object();
     for (const auto key : keys)
         files[std::to_string(key)] = state.files.all().contains(key) ? without_defaults(state.files.at(key)) : nullptr;
+    history_from = std::clamp(history_from, state.history_begin, state.history_begin + state.history.size());
+    auto added = nlohmann::json::array();
+    for (const auto& one : state.history | std::views::drop(history_from - state.history_begin))
+        added.push_back(
+            {one.file, one.begin, one.lines_before, one.end.bytes, one.end.lines, one.end.hash, one.messages});
+    json["history"] = {{"begin", state.history_begin}, {"from", history_from}, {"entries", std::move(added)}};
     return with_checksum(json.dump()) + "\n";
 }
 
@@ -133,6 +175,7 @@ Result<bool> apply_line(std::string_view line, SendState& state) {
             return newer_format("it", version, state_version);
         }
         from_json(json, state);
+        if (json.contains("history")) apply_history(json["history"], state);
         for (const auto& [key, given] : json.at("files").items()) {
             auto fields = default_file();
             fields.merge_patch(given);
@@ -205,10 +248,11 @@ Result<std::optional<SendState>> read_state(const std::filesystem::path& path) {
 
 Result<void> StateFile::save(SendState& state) {
     const auto changed = state.files.take_changed();
-    auto without_files = line_of_state(state, {});
+    auto without_files = line_of_state(state, {}, UINT64_MAX);
     if (!last_save_ || (changed.empty() && without_files == saved_)) return last_save_;
     saved_ = std::move(without_files);
-    last_save_ = bytes_ < bytes_max_ ? append(line_of_state(state, changed)) : replace(state);
+    last_save_ = bytes_ < bytes_max_ ? append(line_of_state(state, changed, history_from_)) : replace(state);
+    history_from_ = state.history_begin + state.history.size() - (state.history.empty() ? 0 : 1);
     return last_save_;
 }
 

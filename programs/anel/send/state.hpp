@@ -58,6 +58,16 @@ struct SavedBatch {
     friend bool operator==(const SavedBatch&, const SavedBatch&) = default;
 };
 
+/// Consecutive messages from one file, which the ring has stored. They are whole lines, unless there is only one.
+struct SentLines {
+    std::uint64_t file = 0;
+    std::uint64_t begin = 0;
+    std::uint64_t lines_before = 0;
+    Prefix end{};  ///< of the last batch, which may have more messages than were stored
+    std::uint64_t messages = 0;
+    friend bool operator==(const SentLines&, const SentLines&) = default;
+};
+
 /// A file's size and mtime, used to detect writes.
 struct FileStamp {
     std::uint64_t bytes = 0;
@@ -142,6 +152,9 @@ struct SendState {
     std::uint64_t durable = 0;
     std::deque<SavedBatch> batches{};
     FileEntries files{};
+    /// Where the messages up to `count` came from, so that they can be sent again after a restore. The oldest are dropped.
+    std::deque<SentLines> history{};
+    std::uint64_t history_begin = 0;  ///< how many entries were dropped
 
     bool restarts = false;         ///< `--restart-at` was used, and no run has started since
     std::uint64_t skip_lines = 0;  ///< the number of input lines that the next run must skip
@@ -160,6 +173,9 @@ struct SendState {
     [[nodiscard]] std::uint64_t durable_lines(std::uint64_t key) const;
 
     friend bool operator==(const SendState&, const SendState&) = default;
+
+private:
+    void add_to_history(const SavedBatch& batch, std::uint64_t messages);
 };
 
 /// Escapes text as in output.txt, because JSON strings must be valid UTF-8.
@@ -167,7 +183,9 @@ struct SendState {
 /// Serializes the state as one line: a JSON object with a `version`, a space, and a checksum. Future versions must keep
 /// this framing.
 /// @param keys  the file entries to include. A key that is not in the state is written as a deletion.
-[[nodiscard]] std::string line_of_state(const SendState& state, const std::set<std::uint64_t>& keys);
+/// @param history_from  the first entry of the history to include, counted like SendState::history_begin
+[[nodiscard]] std::string line_of_state(const SendState& state, const std::set<std::uint64_t>& keys,
+                                        std::uint64_t history_from = 0);
 /// Applies one line from line_of_state(), without its newline, to `state`.
 /// Returns false if the line is torn or invalid. Fails with `unsupported` if a newer version wrote it.
 Result<bool> apply_line(std::string_view line, SendState& state);
@@ -197,8 +215,9 @@ private:
     File lock_;
     File file_;  ///< invalid until this process has replaced the file
     std::uint64_t bytes_ = 0;
-    std::uint64_t bytes_max_ = 0;  ///< the size at which the file is replaced
-    std::string saved_;            ///< the last saved state, serialized without file entries
+    std::uint64_t bytes_max_ = 0;     ///< the size at which the file is replaced
+    std::string saved_;               ///< the last saved state, serialized without file entries
+    std::uint64_t history_from_ = 0;  ///< the first entry that may have changed since the last save
     Result<void> last_save_;
 };
 

@@ -116,6 +116,7 @@ void print_send_json(const std::string& client_id, const Tally::Result& result, 
                      std::optional<std::uint64_t> last_line, std::uint64_t possible_losses) {
     const auto& sequence = result.last.sequence;
     nlohmann::json json{{"durable", result.durable},
+                        {"already_stored", result.is_repeat},
                         {"last_sequence", sequence ? nlohmann::json(sequence->value) : nlohmann::json()},
                         {"last_line", last_line ? nlohmann::json(*last_line) : nlohmann::json()},
                         {"refused", failed_as_json(result.refused)},
@@ -134,7 +135,11 @@ int print_send_summary(const SendOptions& options, const Client& client, const T
     } else {
         if (!options.quiet && !options.sequences && result.durable > 0) {
             const auto number = sequence ? std::to_string(sequence->value) : "unknown";
-            print_stored(result.durable, (result.durable == 1 ? "sequence " : "last sequence ") + number, seconds);
+            const auto position = (result.durable == 1 ? "sequence " : "last sequence ") + number;
+            if (result.is_repeat)
+                std::print("{} {} already stored ({})\n", plural(result.durable, "message"),
+                           result.durable == 1 ? "was" : "were", position);
+            else print_stored(result.durable, position, seconds);
         }
         print_list(options, "refused", result.refused);
         print_list(options, "outcome unknown", result.unknown);

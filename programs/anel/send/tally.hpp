@@ -40,6 +40,7 @@ public:
         std::vector<Failed> refused;
         std::vector<Failed> unknown;
         std::vector<client::Lost> lost;
+        bool is_repeat = false;  ///< the messages had already been stored under their idempotency key
     };
 
     bool lists_sequences = false;  ///< whether to collect the output of `--sequences`; set it before the first push

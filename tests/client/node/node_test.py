@@ -247,11 +247,11 @@ class Module(unittest.TestCase):
         push_text(ring, 0, "other")
         self.assert_fails("read()", "other_ledger")
         ring.nodes[1].kill()
-        self.assert_fails("asIfBusy(client.send('never sent'))", "other_history")
-        self.assert_fails("client.send('later')", "other_history")
-        self.create("Client", ring.addresses())
-        self.js("send('new')")
-        self.assertEqual(ring.output().messages, [b"kept", b"other", b"new"])
+        self.assertEqual(self.js("asIfBusy(client.send('new'))"), {"sequence": 3})
+        self.assertIn("(sequence 2) are no longer in the ledger", self.js("warnings.join()"))
+        self.js("send('later')")
+        self.assertEqual(self.assert_fails("client.close()", "other_history")["lost"], {"first": 2, "last": 2})
+        self.assertEqual(ring.output().messages, [b"kept", b"other", b"new", b"later"])
 
     def test_a_restore_is_reported_to_a_client_whose_messages_all_have_keys(self):
         ring = self.ring()
@@ -259,8 +259,29 @@ class Module(unittest.TestCase):
         self.js("client.send('lost', { idempotencyKey: 'one' })")
         ring.restore(backup)
         ring.wait_healthy()
-        self.assert_fails("client.send('next', { idempotencyKey: 'two' })", "other_history")
-        self.assertEqual(ring.output().messages, [])
+        self.assertEqual(self.js("client.send('next', { idempotencyKey: 'two' })"), {"sequence": 1})
+        self.assert_fails("client.close()", "other_history")
+
+    def test_a_message_in_flight_reports_the_loss_and_the_next_one_is_stored(self):
+        ring = self.ring()
+        self.assertEqual(ring.anel("backup", ring.data, backup := f"{ring.folder}/backup").returncode, 0)
+        self.js("send('lost')")
+        ring.nodes[0].pause()
+        self.js("void (pending = asIfBusy(outcome(client.send('in flight'))))")
+        ring.nodes[0].kill()
+        ring.restore(backup)
+        self.assert_fails("pending", "other_history", unknown=True)
+        self.assertEqual((self.js("client.send('next')"), self.js("client.close()")), ({"sequence": 1}, None))
+
+    def test_closing_warns_if_another_reader_has_taken_over_the_name(self):
+        ring = self.ring()
+        self.js("send('one', 'two')")
+        self.create("Reader", ring.feeds(), name="worker")
+        self.js("read('one')")
+        ring.anel("read", ring.data, "--reader", "worker").check_returncode()
+        self.js("reader.close()")
+        self.assertIn("another reader has taken over the name worker", self.js("warnings.join()"))
+        self.assert_exits()
 
     def test_a_mix_of_messages_with_and_without_keys_shares_its_rounds(self):
         ring = self.ring()
@@ -358,7 +379,10 @@ class Module(unittest.TestCase):
                 return found and types.SimpleNamespace(**found)
 
             def done(self, timeout):
-                return test.js(f"reader.done({timeout * 1000})") is True
+                done = test.js(f"reader.done({timeout * 1000})")
+                if isinstance(done, dict):
+                    raise anel.Unreadable(done["code"], done["text"])
+                return done
 
             def close(self):
                 test.js("reader.close()")

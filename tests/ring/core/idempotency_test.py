@@ -144,6 +144,13 @@ class Send(unittest.TestCase):
             self.assertNotIn("--id", refused.stderr)
         self.assertEqual(self.send("new", "ab").stdout, "3\n")
 
+    def test_only_a_repeat_says_that_it_was_already_stored(self):
+        said = [self.ring.anel("send", "--idempotency-key", key, *options, "a", "b").stdout
+                for key, *options in (["k"], ["k", "--id", "tea"], ["l", "--id", "tea"], ["l", "--json"])]
+        self.assertEqual([text.startswith("Stored 2 messages") for text in said], [True, False, True, False])
+        self.assertEqual(said[1], "2 messages were already stored (last sequence 2)\n")
+        self.assertIn('"already_stored":true', said[3].replace(" ", ""))
+
     def test_all_entrances_share_their_keys(self):
         self.assertEqual((request_text(self.ring, 0, b"key=k", b"one"), self.send("k", "one").stdout), ("OK 1", "1\n"))
         with Dealer(self.ring, 0, "tea", 1) as client:

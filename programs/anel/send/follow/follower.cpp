@@ -239,6 +239,17 @@ public:
         return {};
     }
 
+    /// If the file is gone, any other may be its copy or its archive.
+    std::optional<std::shared_ptr<LineReader>> reread(std::uint64_t key, std::size_t attempt) override {
+        if (attempt == 0) files_.scan();
+        if (attempt > files_.all().size()) return std::nullopt;
+        auto* file = files_.find(
+            attempt == 0 ? key : std::prev(files_.all().end(), static_cast<std::ptrdiff_t>(attempt))->first);
+        if (file == nullptr || files_.open(*file) != true) return nullptr;
+        auto reader = files_.text_of(*file);
+        return reader ? std::make_shared<LineReader>(std::move(*reader)) : nullptr;
+    }
+
     void keep_up() override {
         // If the previous run left unacknowledged batches, do not scan yet. We do not know how much of each file was
         // stored until the ring reports our message count.
@@ -465,8 +476,7 @@ private:
     /// Reads the file's next batch into `lines`.
     Result<Turn> read(FollowedFile& file, std::size_t piece_bytes, ReadLines& lines) {
         auto& reader = *file.reader;
-        // Truncate a very long path, so that half of the message remains available for the line.
-        const auto prefix = options_.with_filename ? file.name().substr(0, piece_bytes / 2) + ":" : "";
+        const auto prefix = options_.with_filename ? filename_prefix(file.name(), piece_bytes) : "";
         const bool is_cut_off = ANEL_TRY(reader.fill_without_zeros(file.text_bytes));
         if (reader.changed()) {
             files_.mark_overwritten(file);

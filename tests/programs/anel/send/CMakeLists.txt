@@ -2,6 +2,7 @@
 anel_test(unit TIER full SANITIZED ASAN TSAN COMMAND unit_programs -- tests/programs/anel/send/)
 anel_test(plain_sockets SANITIZED)
 anel_test(resume SANITIZED)
+anel_test(lost_lines SANITIZED)
 anel_test(send SANITIZED NEEDS senders)
 anel_test(text_input SANITIZED)
 anel_test(follow_log TIER full SANITIZED)

@@ -194,20 +194,6 @@ class Resume(ResumeTest):
         self.assertIn("another process has used", self.send(code=2))
         self.assert_all()
 
-    def test_the_sender_reports_a_restored_ledger_on_every_run(self):
-        self.write(2)
-        self.send()
-        backup = self.home / "backup"
-        self.assertEqual(self.ring.anel("backup", self.ring.data, backup).returncode, 0)
-        self.write(2)
-        self.send()
-        self.ring.restore(backup)
-        for _ in range(2):
-            self.assertRegex(self.send(code=3), "^anel send: lost: .*\nwhat to do: [^;]*--restart-at 3 sends the 2 lost ")
-        self.send("--restart-at", "3")
-        self.send()
-        self.assert_all()
-
     def test_the_sender_refuses_to_continue_on_a_different_ring(self):
         self.write(2, expected=False)
         self.send()
