@@ -3,7 +3,7 @@
 Usage: PYTHONPATH=../python python3 send_rows.py 127.0.0.1:5001,127.0.0.1:5002 CLIENT_ID DATABASE
 If the ring uses keys, set ANEL_KEY to the key file.
 The table is `events(id INTEGER PRIMARY KEY, body TEXT)`. Its ids must be 1, 2, 3, ... without gaps, and
-the newest row must never be deleted. docs/guides/outbox.md has a relay without these restrictions.
+the newest row must never be deleted. anel-relay (docs/guides/outbox.md) has no such restrictions.
 """
 
 import os

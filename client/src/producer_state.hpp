@@ -26,6 +26,11 @@ struct ProducerState {
     [[nodiscard]] bool is_stale() const { return count > 0 && instance == Instance{} && !is_reset; }
 };
 
+class Producer;
+/// Lets resume() return the ring's count, without comparing any messages. This is only safe for a program that durably
+/// records each message before it posts it, and passes that count as `max_count`.
+void trust_count(Producer& producer);
+
 /// Appends a space and the text's CRC-32. We use zlib's variant, because it is in Python's standard library.
 [[nodiscard]] std::string with_crc(std::string_view text);
 /// Serializes the state as space-separated decimal numbers: the version, the fields in order (`tried` has a length

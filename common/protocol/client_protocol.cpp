@@ -37,23 +37,26 @@ public:
 
     Result<ClientRequest> read() {
         const auto [kind, fields] = ANEL_TRY(reader_.head(protocol, "the request"));
-        is_keyed_ = kind == "keyed_push" || kind == "keyed_batch";
+        has_fixed_limit_ = kind == "keyed_push" || kind == "keyed_batch" || kind == "compare";
         if (kind == "push") return read_push(fields);
         if (kind == "keyed_push") return read_keyed_push(fields);
         if (kind == "keyed_batch") return read_keyed_batch(fields);
         if (kind == "hello") return read_hello(fields);
         if (kind == "bye") return read_bye(fields);
+        if (kind == "compare") return read_compare(fields);
         if (kind == "find" || kind == "fetch" || kind == "read" || kind == "commit")
             return bad(client_port_error_text, ErrorCode::unsupported);
         if (kind != "status" && kind != "nodes") {
-            return bad("unknown request kind; it must be hello, push, keyed_push, keyed_batch, bye, status or nodes",
-                       ErrorCode::unsupported);
+            return bad(
+                "unknown request kind; it must be hello, push, keyed_push, keyed_batch, compare, bye, status or nodes",
+                ErrorCode::unsupported);
         }
         if (fields != 0 || !reader_.done()) return bad(std::format("{} has no fields", kind));
         return kind == "status" ? ClientRequest{StatusRequest{}} : ClientRequest{NodesRequest{}};
     }
 
-    [[nodiscard]] bool is_keyed() const { return is_keyed_; }
+    /// Whether every node accepts a frame of the default size for this request.
+    [[nodiscard]] bool has_fixed_limit() const { return has_fixed_limit_; }
 
     /// Builds an error that includes the client id, instance and sequence, if they have been decoded.
     std::unexpected<BadRequest> refusal(ErrorCode code, std::string text) const {
@@ -138,6 +141,27 @@ private:
         PushRequest push{client_id_, instance_, sequence_, count, reader_.rest()};
         if (limits_ != nullptr) ANEL_TRY(check_messages(count));
         return push;
+    }
+
+    Result<ClientRequest> read_compare(std::uint32_t fields) {
+        if (fields != 7) {
+            return bad(std::format(
+                "compare must have 7 fields (client id, round, after, last, first, stored, messages), but has {}",
+                fields));
+        }
+        ANEL_TRY(read_client_id());
+        std::array<std::uint64_t, 5> numbers{};
+        for (auto& number : numbers) {
+            const auto read = reader_.number();
+            if (!read || *read > INT64_MAX) return reader_.wrong("each position", "a whole number below 2^63");
+            number = *read;
+        }
+        const auto [round, after, last, first, stored] = numbers;
+        const auto count = ANEL_TRY(read_count());
+        if (first != 0 && first + count - 1 > stored) return bad("the messages go beyond the session's last one");
+        CompareRequest request{client_id_, {round}, {after}, {last}, {first}, {stored}, count, reader_.rest()};
+        if (limits_ != nullptr) ANEL_TRY(check_messages(count));
+        return request;
     }
 
     Result<ClientRequest> read_keyed_push(std::uint32_t fields) {
@@ -233,7 +257,7 @@ private:
     std::string_view client_id_;
     Instance instance_;
     ClientSequence sequence_;
-    bool is_keyed_ = false;
+    bool has_fixed_limit_ = false;
 };
 
 /// Reads the fields of a reply, after its version and kind.
@@ -261,7 +285,14 @@ public:
             if (*key == "window_bytes") reply.limits.window_bytes = *value;
             if (*key == "max_keyed_batch") reply.limits.keyed_batch_pushes = std::max<std::uint64_t>(*value, 1);
             if (*key == "session_epoch") reply.session_epoch = Round{*value};
+            if (*key == "sequence") reply.sequence = Sequence{*value};
         }
+        return finish(std::move(reply));
+    }
+    Result<std::optional<ClientReply>> compared() {
+        Compared reply;
+        read_fields(reader_, reply.client_id, reply.passed, reply.checked, reply.after);
+        reply.differs = reader_.number() != 0U;
         return finish(std::move(reply));
     }
     Result<std::optional<ClientReply>> ack(bool has_holder) {
@@ -352,7 +383,7 @@ Message MessageReader::next() {
 std::expected<ClientRequest, BadRequest> decode_request(BytesView frame, const limits::ClientLimits& limits) {
     RequestReader reader{frame, &limits};
     auto read = reader.read();
-    const auto bytes_max = reader.is_keyed() ? limits.keyed_batch_bytes() : limits.batch_bytes;
+    const auto bytes_max = reader.has_fixed_limit() ? limits.keyed_batch_bytes() : limits.batch_bytes;
     if (frame.size() > bytes_max) {
         // Even an oversized frame is decoded first, so that the rejection can identify the batch.
         return reader.refusal(ErrorCode::too_large,
@@ -375,6 +406,11 @@ std::optional<HelloRequest> decode_hello_with_cursor(BytesView frame) {
     auto* hello = request ? std::get_if<HelloRequest>(&*request) : nullptr;
     if (hello == nullptr || hello->cursor.ledger == LedgerId{}) return std::nullopt;
     return std::move(*hello);
+}
+
+bool is_compare_request(BytesView frame) {
+    FieldReader reader{frame};
+    return !is_plain_text(frame) && reader.array() && reader.number() && reader.text() == "compare";
 }
 
 bool is_plain_text(BytesView frame) {
@@ -421,6 +457,11 @@ Bytes encode_keyed_push(std::string_view client_id, std::uint64_t request, const
                    Binary{key.fingerprint}, messages);
 }
 
+Bytes encode_compare(const CompareRequest& request, const std::vector<Message>& messages) {
+    return message(protocol, "compare", request.client_id, request.round, request.after, request.last, request.first,
+                   request.stored, messages);
+}
+
 Bytes encode_keyed_batch(std::string_view client_id, std::span<const Blob> pushes) {
     auto frame = message(protocol, "keyed_batch", client_id, ArrayHeader{static_cast<std::uint32_t>(pushes.size())});
     for (const auto& push : pushes) frame.append_range(push.bytes());
@@ -455,12 +496,13 @@ Bytes encode(const ClientReply& reply) {
     return std::visit(
         Overloaded{
             [](const Welcome& welcome) {
-                const auto& [client_id, last, node, limits, session_epoch] = welcome;
-                const NamedNumbers terms{{"max_message_bytes", limits.message_bytes},
-                                         {"max_batch_bytes", limits.batch_bytes},
-                                         {"window_bytes", limits.window_bytes},
-                                         {"max_keyed_batch", limits.keyed_batch_pushes},
-                                         {"session_epoch", session_epoch.value}};
+                const auto& [client_id, last, node, limits, session_epoch, sequence] = welcome;
+                NamedNumbers terms{{"max_message_bytes", limits.message_bytes},
+                                   {"max_batch_bytes", limits.batch_bytes},
+                                   {"window_bytes", limits.window_bytes},
+                                   {"max_keyed_batch", limits.keyed_batch_pushes},
+                                   {"session_epoch", session_epoch.value}};
+                if (sequence) terms.emplace_back("sequence", sequence->value);
                 return message(protocol, "welcome", client_id, last, node, terms);
             },
             [](const Ack& ack) {
@@ -486,6 +528,10 @@ Bytes encode(const ClientReply& reply) {
             [](const KeyedReject& reject) {
                 return message(protocol, "keyed_reject", reject.client_id, reject.request, name_of(reject.code),
                                reject.text);
+            },
+            [](const Compared& one) {
+                return message(protocol, "compared", one.client_id, one.passed, one.checked, one.after,
+                               std::uint64_t{one.differs});
             },
             [](const ByeReply& bye_reply) { return message(protocol, "bye", bye_reply.client_id); },
             [](const StatusReply& status) { return message(protocol, "status", status.json); },
@@ -518,11 +564,12 @@ Result<std::optional<ClientReply>> decode_reply(BytesView frame) {
     if (is("keyed_ack", 7)) return first(7).keyed_ack(true);
     if (is("keyed_ack", 6)) return first(6).keyed_ack(false);
     if (is("keyed_reject", 4)) return first(4).reject(&KeyedReject::request);
+    if (is("compared", 5)) return first(5).compared();
     if (is("bye", 1)) return first(1).read(&ByeReply::client_id);
     if (is("nodes", 2)) return first(2).read(&NodesReply::ledger, &NodesReply::nodes);
     if (is("status", 1)) return first(1).read(&StatusReply::json);
-    constexpr std::array known{"ack",   "welcome", "busy",      "reject",      "bye",
-                               "nodes", "status",  "keyed_ack", "keyed_reject"};
+    constexpr std::array known{"ack",   "welcome", "busy",      "reject",       "bye",
+                               "nodes", "status",  "keyed_ack", "keyed_reject", "compared"};
     if (std::find(known.begin(), known.end(), *kind) == known.end()) return std::nullopt;
     return failure(ErrorCode::malformed, std::format("the node sent a '{}' reply with too few fields", *kind));
 }

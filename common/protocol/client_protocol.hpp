@@ -73,6 +73,18 @@ struct KeyedBatch {
     [[nodiscard]] std::vector<BytesView> frames() const;
 };
 
+/// Asks whether the log has these messages of a client. It needs no session. The views point into the frame.
+struct CompareRequest {
+    std::string_view client_id;
+    Round round;            ///< the messages are in later rounds,
+    Sequence after;         ///< and after this sequence
+    Sequence last;          ///< the sequence of message `stored`, or 0 for the end of the log
+    ClientSequence first;   ///< 0 if the messages may have any client sequences
+    ClientSequence stored;  ///< the session's last message
+    std::uint32_t count = 0;
+    BytesView messages{};  ///< see PushRequest; the timestamps are ignored
+};
+
 struct ByeRequest {
     std::string client_id;
     Instance instance;
@@ -89,8 +101,8 @@ struct NodesRequest {
     friend bool operator==(const NodesRequest&, const NodesRequest&) = default;
 };
 
-using ClientRequest =
-    std::variant<HelloRequest, PushRequest, KeyedPush, KeyedBatch, ByeRequest, StatusRequest, NodesRequest>;
+using ClientRequest = std::variant<HelloRequest, PushRequest, KeyedPush, KeyedBatch, ByeRequest, StatusRequest,
+                                   NodesRequest, CompareRequest>;
 
 /// One message of a batch. The payload points into the frame.
 struct Message {
@@ -104,6 +116,7 @@ class MessageReader {
 public:
     explicit MessageReader(const PushRequest& push) : reader_{push.messages}, left_{push.count} {}
     explicit MessageReader(const KeyedPush& push) : reader_{push.messages}, left_{push.count} {}
+    explicit MessageReader(const CompareRequest& request) : reader_{request.messages}, left_{request.count} {}
     [[nodiscard]] bool more() const { return left_ > 0; }
     /// Returns the next message. The push must already have been validated.
     Message next();
@@ -137,6 +150,8 @@ std::expected<ClientRequest, BadRequest> decode_request(BytesView frame, const l
 
 /// Decodes the frame only if it is a hello with a cursor. Returns nullopt for any other request.
 [[nodiscard]] std::optional<HelloRequest> decode_hello_with_cursor(BytesView frame);
+/// Whether the frame begins like a CompareRequest.
+[[nodiscard]] bool is_compare_request(BytesView frame);
 
 [[nodiscard]] Bytes encode(const HelloRequest& request);
 [[nodiscard]] Bytes encode(const ByeRequest& request);
@@ -146,6 +161,8 @@ std::expected<ClientRequest, BadRequest> decode_request(BytesView frame, const l
                                 const std::vector<Message>& messages);
 [[nodiscard]] Bytes encode_keyed_push(std::string_view client_id, std::uint64_t request, const IdempotencyKey& key,
                                       const std::vector<Message>& messages);
+/// Ignores the `count` and the `messages` of the request.
+[[nodiscard]] Bytes encode_compare(const CompareRequest& request, const std::vector<Message>& messages);
 /// @param pushes  frames from encode_keyed_push(), with this client id
 [[nodiscard]] Bytes encode_keyed_batch(std::string_view client_id, std::span<const Blob> pushes);
 
@@ -175,6 +192,8 @@ struct Welcome {
     limits::ClientLimits limits;
     /// Identifies the session. After its first push, the client must include this value in every hello.
     Round session_epoch{};
+    /// The ledger sequence of `last`. A node that omits it cannot compare messages.
+    std::optional<Sequence> sequence{};
     friend bool operator==(const Welcome&, const Welcome&) = default;
 };
 /// Confirms that all of the client's messages up to and including `last` are durable.
@@ -203,6 +222,15 @@ struct Reject {
     RejectCode code = RejectCode::malformed;
     std::string text;
     friend bool operator==(const Reject&, const Reject&) = default;
+};
+/// Answers a CompareRequest.
+struct Compared {
+    std::string client_id{};
+    std::uint64_t passed = 0;   ///< how many of the first messages are in the log, or were deleted from it
+    std::uint64_t checked = 0;  ///< how many of those there are up to the last one that was found
+    Sequence after{};           ///< where the next request goes on
+    bool differs = false;       ///< the log does not have the next message
+    friend bool operator==(const Compared&, const Compared&) = default;
 };
 struct ByeReply {
     std::string client_id;
@@ -254,7 +282,7 @@ struct StatusReply {
 };
 
 using ClientReply = std::variant<Welcome, Ack, Busy, Reject, ByeReply, TextOk, TextError, StatusReply, NodesReply,
-                                 KeyedAck, KeyedReject>;
+                                 KeyedAck, KeyedReject, Compared>;
 
 [[nodiscard]] Bytes encode(const ClientReply& reply);
 /// Decodes a msgpack reply. Returns nullopt for an unknown kind of reply, which the client must ignore.

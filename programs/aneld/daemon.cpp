@@ -14,6 +14,7 @@
 #include "programs/shared/settings/memory.hpp"
 #include "ring/core/version.hpp"
 #include "store/keys/one_time_key.hpp"
+#include "store/read/comparison.hpp"
 #include "store/repair/auto_repair.hpp"
 
 namespace anel {
@@ -160,6 +161,43 @@ bool CursorChecks::catch_up(FolderReader& reader) {
     return refresh_until(reader, [&] { return reader.last_round() >= last; }, until);
 }
 
+bool Comparisons::takes(const ClientArrived& arrived) {
+    constexpr std::size_t senders_max = 8;
+    if (!is_compare_request(arrived.frame.bytes())) return false;
+    const auto decoded = decode_request(arrived.frame.bytes(), limits_);
+    if (!decoded) return false;  // the core rejects it
+    const auto request = std::get<CompareRequest>(*decoded);
+    bool has_room = false;
+    senders_.update(
+        [&](auto& senders) { has_room = senders.size() < senders_max && senders.insert(arrived.sender).second; });
+    if (!has_room) {
+        verdicts_.put(ReplyClient{arrived.connection,
+                                  Refusal{RejectCode::busy, "", RequestId::session(request.client_id), retry_after}});
+        return true;
+    }
+    if (!worker_) worker_.emplace("anel-compare", [this] { reader_.close(); });
+    worker_->submit([this, arrived, request] {  // `arrived` keeps the frame alive
+        auto reply = answer(request);
+        senders_.update([&](auto& senders) { senders.erase(arrived.sender); });
+        verdicts_.put(ReplyClient{arrived.connection, std::move(reply)});
+    });
+    return true;
+}
+
+Reply Comparisons::answer(const CompareRequest& request) {
+    const auto until = std::chrono::steady_clock::now() + std::chrono::milliseconds{200};
+    const auto compared = reader_.refresh(request.last).and_then([&]() -> ReadResult<Compared> {
+        if (reader_.end() < request.last)
+            return read_failure(ReadFault::unreadable, "this node does not have them yet");
+        return Comparison{request, reader_}.run([&] { return std::chrono::steady_clock::now() < until; });
+    });
+    // A sender that may not read the log must not be able to guess its text quickly.
+    if (!compared || compared->checked < request.count) std::this_thread::sleep_until(until);
+    if (compared) return *compared;
+    return Refusal{RejectCode::no_ring, "cannot compare the messages: " + compared.error().text,
+                   RequestId::session(request.client_id)};
+}
+
 namespace {
 
 /// The maximum number of bytes to read from clients before polling the other nodes again.
@@ -260,7 +298,7 @@ void Daemon::take_clients() {
         bytes += arrived->options.size() + arrived->frame.size();
         if (answer_question(*arrived)) continue;
         if (pause_) refuse_while_paused(*arrived);
-        else if (!cursor_checks_.takes(*arrived)) step(std::move(*arrived));
+        else if (!cursor_checks_.takes(*arrived) && !comparisons_.takes(*arrived)) step(std::move(*arrived));
     }
     // Building the status is expensive, so do it only once for all clients that requested it in this cycle.
     if (status_asked_.empty()) return;

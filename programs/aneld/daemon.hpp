@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "common/base/exit_status.hpp"
+#include "common/os/synchronized.hpp"
 #include "common/os/worker.hpp"
 #include "programs/aneld/backend.hpp"
 #include "programs/aneld/disk_watch.hpp"
@@ -77,6 +78,27 @@ private:
     std::vector<Shown> waiting_;
     std::optional<FolderReader> reader_;
     Worker worker_{"anel-cursors", [this] { reader_.reset(); }};
+};
+
+/// Answers `compare` requests on a thread of its own, one for each sender at a time.
+class Comparisons {
+public:
+    /// @param verdicts  receives the replies, and must outlive this object
+    Comparisons(std::filesystem::path folder, const limits::ClientLimits& limits,
+                Mailbox<CursorChecks::Verdict>& verdicts)
+        : reader_{std::move(folder), ReadLevel::decided}, limits_{limits}, verdicts_{verdicts} {}
+
+    /// Returns true if this is a valid `compare` request. The reply is then delivered later.
+    [[nodiscard]] bool takes(const ClientArrived& arrived);
+
+private:
+    [[nodiscard]] Reply answer(const CompareRequest& request);
+
+    FolderReader reader_;
+    limits::ClientLimits limits_;
+    Mailbox<CursorChecks::Verdict>& verdicts_;
+    Synchronized<std::set<Sender>> senders_;  ///< those that wait for a reply
+    std::optional<Worker> worker_;            ///< started by the first request
 };
 
 // The `hop_delay_ms` setting, which slows the token down so that people can watch it. To the core, it is a slow link.
@@ -221,6 +243,7 @@ private:
     Driver driver_;
     RingNetwork network_;
     CursorChecks cursor_checks_;
+    Comparisons comparisons_{settings_.data, settings_.node.client_limits, cursor_checks_.verdicts()};
     Observer observer_;
     ProgressWatch progress_;
     std::optional<SpaceCheck> space_check_;  ///< decides when a pause ends; unset if the node never pauses

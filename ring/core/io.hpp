@@ -164,7 +164,7 @@ struct SendLink {
     LinkId link;
     LinkMessage message;
 };
-using Reply = std::variant<Welcome, Ack, KeyedAck, TextOk, ByeReply, Refusal, StatusReply, NodesReply>;
+using Reply = std::variant<Welcome, Ack, KeyedAck, TextOk, ByeReply, Refusal, StatusReply, NodesReply, Compared>;
 struct ReplyClient {
     Connection connection;
     Reply reply;

@@ -21,6 +21,7 @@ anel_compile(cold keyed_driver)
 anel_test(idempotency NEEDS keyed_driver)
 
 # The producers of both libraries.
+anel_test(comparison SANITIZED)
 set(producer ${python} ${CMAKE_CURRENT_SOURCE_DIR}/producer_test.py)
 anel_test(producer_Python TIER full COMMAND ${producer} Python -v)
 anel_test(producer_Cpp TIER full COMPILES PACKAGES libsqlite3-dev COMMAND ${producer} C++ -v)

@@ -84,7 +84,7 @@ class Rows(unittest.TestCase):
     def fails_with(self, code):
         before = self.ring.output().messages
         sender = self.start()
-        self.assertIn(f"{code}: ", sender.communicate(timeout=TIMEOUT)[1])
+        self.assertRegex(sender.communicate(timeout=TIMEOUT)[1], code if ":" in code else f"{code}: ")
         self.assertEqual((sender.returncode, self.ring.output().messages), (1, before))
 
     def test_the_example_exits_if_its_key_forbids_its_client_id(self):
@@ -180,6 +180,28 @@ class Rows(unittest.TestCase):
         self.store(anel.Producer.state_at(1))
         self.send()
         self.send(1)
+
+    def test_a_restored_database_that_has_grown_back_is_detected_by_its_content(self):
+        self.insert(40_000)
+        self.sql("CREATE TABLE anel(name TEXT PRIMARY KEY, state TEXT)")
+        with anel.Producer(self.ring.addresses(), "tea", state=None, save_state=lambda _: None) as producer:
+            producer.resume(TIMEOUT)
+            self.sql("INSERT INTO anel VALUES ('tea', ?)", producer.progress().state)
+            for number, row in enumerate(self.rows, 1):
+                producer.post(number, row)
+        for number in 1, 20_000, 40_000:
+            self.sql("UPDATE events SET body = upper(body) WHERE id = ?", number)
+            self.fails_with(f"state_stale: message {number} .*state_at\\({number - 1}\\)")
+            self.sql("UPDATE events SET body = lower(body)")
+        self.send(1)
+
+    def test_a_restore_from_before_the_last_start_is_named_as_one(self):
+        self.send(2)
+        backup = os.path.join(self.ring.folder, "backup")
+        self.assertEqual(self.ring.anel("backup", self.ring.data, backup).returncode, 0)
+        self.send()
+        self.ring.restore(backup)
+        self.fails_with("other_history")
 
     def test_a_rolled_back_database_is_detected_even_while_the_ring_is_down(self):
         self.send(2)

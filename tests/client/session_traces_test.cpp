@@ -46,6 +46,10 @@ private:
     static std::optional<Claim> claim_of(const Step& head) {
         if (!head.named.contains("claim")) return std::nullopt;
         if (head.named.at("claim") == "probe") return Claim{Claim::Purpose::probe, {42}, {3}, {{5}, {90}, 190}};
+        if (head.named.at("claim") == "compare") {
+            const auto request = encode_compare({"tea", {3}, {90}, {120}, {8}, {10}}, {{0, "a"}});
+            return Claim{.instance = {42}, .cursor = {{5}, {90}, 190}, .comparison = Blob::of(request)};
+        }
         return Claim{Claim::Purpose::take_over, {42}, {}, {{5}, {90}, 190}};
     }
     static std::string shown(const std::string& payload) {
@@ -77,6 +81,7 @@ private:
         else if (verb == "keyed_reject") reject("keyed_reject", requests_.at(step.words.at(1)), step.words.at(2));
         else if (verb == "busy") note(world_.reply(Busy{"tea", {step.number(1)}, step.number(2)}));
         else if (verb == "reject") reject("reject", step.number(1), step.words.at(2));
+        else if (verb == "compared") compared(step);
         else if (verb == "leave") note(world_.step(LeaveRequested{}));
         else if (verb == "byed") note(world_.reply(ByeReply{"tea"}));
         else if (verb == "give_up") give_up();
@@ -92,6 +97,12 @@ private:
         if (verb == "says?") return error && to_text(*error).find(step.words.at(1)) != std::string::npos ? "yes" : "no";
         if (verb == "count?")
             return std::to_string(session.snapshot().durable.value) + shown(session.snapshot().cursor);
+        const auto state = session.snapshot();
+        if (verb == "ledger?") return std::to_string(state.ledger.value);
+        if (verb == "sequence?") return state.welcome_sequence ? std::to_string(state.welcome_sequence->value) : "none";
+        if (const auto& one = state.compared; verb == "compared?")
+            return one ? std::format("{} {} {} {:d}", one->passed, one->checked, one->after.value, one->differs)
+                       : "none";
         BOOST_REQUIRE_EQUAL(verb, "wakeup?");
         const auto due = session.next_wakeup();
         return due ? std::format("in {}", std::chrono::round<milliseconds>(*due - world_.now).count()) : "never";
@@ -111,8 +122,13 @@ private:
         step.set("batch_bytes", limits.batch_bytes);
         step.set("window_bytes", limits.window_bytes);
         step.set("keyed_batch", limits.keyed_batch_pushes);
-        note(world_.reply(
-            Welcome{"tea", {step.words.at(1) == "all" ? acked_ : step.number(1)}, {0}, limits, session_epoch_}, link_));
+        Welcome reply{"tea", {step.words.at(1) == "all" ? acked_ : step.number(1)}, {0}, limits, session_epoch_};
+        if (step.named.contains("sequence")) step.set("sequence", reply.sequence.emplace().value);
+        note(world_.reply(reply, link_));
+    }
+    void compared(const Step& step) {
+        const Compared reply{"tea", step.number(1), step.number(2), {step.number(3)}, step.number(4) != 0};
+        note(world_.step(decode_input(encode(reply)).value()));
     }
     void add(const Step& step) {
         for (const auto& word : std::span{step.words}.subspan(1)) {
@@ -179,6 +195,10 @@ private:
             log_.push_back(std::format("hello {} sent={} session_epoch={}{}", hello->instance.value, hello->sent.value,
                                        hello->session_epoch.value, shown(hello->cursor)));
             if (hello->ephemeral) log_.back() += " ephemeral";
+        }
+        if (const auto* one = std::get_if<CompareRequest>(&request)) {
+            log_.push_back(std::format("compare {} {} {} {} {} {}", one->round.value, one->after.value, one->last.value,
+                                       one->first.value, one->stored.value, MessageReader{*one}.next().payload));
         }
         if (is_one_of<KeyedPush, KeyedBatch>(request)) {
             const auto* batch = std::get_if<KeyedBatch>(&request);

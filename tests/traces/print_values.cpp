@@ -264,6 +264,7 @@ Term term_of_frame(BytesView frame) {
             },
             [&](const KeyedPush&) { return raw("raw"); },
             [&](const KeyedBatch&) { return raw("raw"); },
+            [&](const CompareRequest&) { return raw("raw"); },
             [](const ByeRequest& bye) { return Term{"bye"}("client", bye.client_id)("instance", bye.instance); },
             [](const StatusRequest&) { return Term{"status"}; },
             [](const NodesRequest&) { return Term{"nodes"}; },
@@ -295,6 +296,7 @@ Term term_of(const ClientReply& reply) {
             [](const KeyedReject& reject) {
                 return Term{"keyed_reject"}("client", reject.client_id)("text", reject.text);
             },
+            [](const Compared& compared) { return Term{"compared"}("client", compared.client_id); },
             [](const ByeReply& bye_reply) { return Term{"byed"}("client", bye_reply.client_id); },
             [](const TextOk& ok) { return Term{"ok"}("sequence", ok.sequence); },
             [](const TextError& error) {

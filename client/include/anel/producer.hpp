@@ -20,7 +20,8 @@ struct ProducerOptions {
     /// The state that the program last saved, or an empty string on the first run. A state is one short line of ASCII.
     std::string state{};
     /// A function that saves the given state in place of the previous one. It must not return until the state is
-    /// durable. On failure, return an error message. resume() calls this function up to twice, on the caller's thread.
+    /// durable. On failure, return an error message. The producer calls this function up to twice, on the caller's thread:
+    /// in resume(), or once the messages that were posted again have been compared.
     std::function<std::expected<void, std::string>(const std::string& state)> save_state{};
     /// The highest message number that earlier runs could have posted, if known. If the ring has more messages than
     /// this, resume() fails with `state_stale` and does not take over the session, so a producer with newer data can
@@ -42,12 +43,15 @@ struct Progress {
 /// number must refer to the same message in every run. This class is not thread-safe.
 ///
 ///     auto producer = Producer::open(options, {.state = load(), .save_state = save}).value();
-///     const auto count = producer.resume(30s);  // the number of messages already stored
+///     const auto count = producer.resume(30s);  // the number of messages that need not be posted again
 ///     if (!count) return fail(count.error());
 ///     for (auto number = *count + 1; number <= rows(); ++number) {
 ///         if (!producer.post(number, row(number))) break;
 ///     }
 ///     if (producer.flush(30s)) save(producer.progress().state);
+///
+/// If the ring has more messages than the saved state covers, post them again. The producer compares them with the log
+/// instead of sending them, and stops with `state_stale` if one differs.
 ///
 /// Unlike a Client, a Producer never skips a message or starts a new session on its own. It stops with an error
 /// instead (see ended()). Calls that list no errors cannot fail.
@@ -67,10 +71,10 @@ public:
     [[nodiscard]] static std::string state_at(std::uint64_t count);
 
     /// Takes over the session from the program's previous run. After this, the previous run can no longer write.
-    /// @return the number of the program's messages that the ring has stored. On `timeout`, call resume() again;
+    /// @return the number of the last message that is known to be stored as the program has it. On `timeout`, call resume() again;
     /// last_error() reports the cause. All other errors are permanent:
     /// - `session_retired`: the session has expired, so the count is unknown.
-    /// - `other_history`: a backup or a snapshot was restored, and messages covered by the saved state are gone.
+    /// - `other_history`: a backup or a snapshot was restored, and lacks the saved state's messages or its session.
     /// - `conflict`: another process has used the client id, the state is missing, or the state or ledger is outdated.
     /// - `state_damaged`, `state_newer`, `state_stale`, `state_not_saved`, `cannot_start`, `wrong_name`, `needs_key`, `forked`.
     Expected<std::uint64_t> resume(std::chrono::milliseconds timeout);
@@ -113,6 +117,7 @@ public:
     [[nodiscard]] std::optional<ClientError> last_error() const;
 
 private:
+    friend void trust_count(Producer& producer);
     class Body;
     explicit Producer(std::unique_ptr<Body, void (*)(Body*)> body);
     std::unique_ptr<Body, void (*)(Body*)> body_;

@@ -24,6 +24,7 @@ class Claim(NamedTuple):
     session_epoch: int = 0  # the session to probe, or 0 for any
     cursor: wire.ClientCursor = wire.ClientCursor()
     former_ledgers: frozenset[int] = frozenset()
+    comparison: bytes = b""  # a `compare` request, which a probe sends instead of its hello; the reply ends the session
 
 
 class SessionState(NamedTuple):
@@ -35,6 +36,9 @@ class SessionState(NamedTuple):
     cursor: wire.ClientCursor
     former_ledgers: frozenset[int]
     ended: Error | None
+    ledger: int = 0  # that of the last node, which may have replaced the cursor's
+    welcome_sequence: int | None = None  # the `sequence` of the first welcome
+    compared: wire.Compared | None = None
 
 
 # --- events ---------------------------------------------------------------------------------------

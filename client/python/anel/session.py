@@ -29,6 +29,8 @@ class Session(SessionLink):
     """The protocol state of one client instance. Times are in seconds on a monotonic clock."""
 
     snapshot: SessionState | None = None  # only set with a Claim; immutable, so other threads may read it
+    _welcome_sequence: int | None = None
+    _compared: wire.Compared | None = None
 
     # --- for the shell ----------------------------------------------------------------------------------
     def push(self, messages: Sequence[bytes], tokens: Sequence[Any], prompt: int = 0) -> None:
@@ -132,7 +134,8 @@ class Session(SessionLink):
         if self._claim:
             self.snapshot = SessionState(self._was_welcomed, self._session_epoch, self.backlog.acked,
                                          self._history.known, self._history.former_ledgers,
-                                         self.refusal if self.has_ended else None)
+                                         self.refusal if self.has_ended else None, self._history.ledger,
+                                         self._welcome_sequence, self._compared)
         actions = self._actions.copy()
         self._actions.clear()
         return actions
@@ -181,6 +184,9 @@ class Session(SessionLink):
                 self._on_busy(reply, now)
             case wire.Reject():
                 self._on_reject(reply, now)
+            case wire.Compared() if self._comparison:
+                self._compared = reply
+                self._end(self.refusal, self.refusal)
             case wire.ByeReply():
                 if self.state is State.LEAVING:
                     self._end(self.refusal, self.refusal)
@@ -214,6 +220,7 @@ class Session(SessionLink):
             # Include the session epoch in all later hellos, even if nothing has been pushed. Otherwise, we could take
             # the session back from another process, and our numbering would shift.
             self._was_welcomed, backlog.sent = True, max(welcome.last, 1)
+            self._welcome_sequence = welcome.sequence
             self._actions.append(Welcomed())
         if self._claim and self._claim.is_probe:
             self._end(self.refusal, self.refusal)
@@ -390,6 +397,9 @@ class Session(SessionLink):
     def _on_refused_batch(self, reject: wire.Reject, now: float) -> None:
         """Bisects a permanently rejected batch to isolate the bad message, so that the others are still delivered."""
         error = Refused(reject.code, reject.text)
+        if self._comparison:  # this node may not have been upgraded yet
+            self._fail_over(reject.text, now, reject.code)
+            return
         if self.state is State.GREETING and reject.sequence == 0 or self._claim:
             # Either the hello is invalid, so every node would reject it, or this is a Producer, which must not skip
             # messages.

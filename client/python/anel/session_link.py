@@ -52,6 +52,7 @@ class SessionLink:
         self.client_id = client_id
         self.instance = claim.instance if claim else new_instance()
         self._claim = claim
+        self._comparison = claim.comparison if claim else b""
         self._is_ephemeral = options.ephemeral and not claim
         self._confirmed_at = 0.0  # when the last welcome or ack arrived
         self._was_welcomed = False  # only tracked if there is a claim
@@ -295,8 +296,8 @@ class SessionLink:
         self._hellos_in_row += 1
         self._expect_answer(now)
         self._expect_progress(now)
-        self._send(wire.hello(self.client_id, self.instance, self.backlog.sent, self._session_epoch_to_name(),
-                              self._history.known, self._is_ephemeral))
+        self._send(self._comparison or wire.hello(self.client_id, self.instance, self.backlog.sent,
+                                                  self._session_epoch_to_name(), self._history.known, self._is_ephemeral))
 
     def _confirmed_until(self) -> float:
         return self._confirmed_at + CONFIRM_AFTER if self._is_ephemeral else inf

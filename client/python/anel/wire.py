@@ -59,6 +59,7 @@ class Welcome(NamedTuple):
     node: int
     limits: Limits
     session_epoch: int  # once the client has pushed a message, it includes this in every hello
+    sequence: int | None = None  # the ledger sequence of `last`; a node that omits it cannot compare messages
 
 
 class Ack(NamedTuple):
@@ -110,6 +111,14 @@ class Reject(NamedTuple):
     text: str
 
 
+class Compared(NamedTuple):
+    client_id: str
+    passed: int  # how many of the first messages are in the log, or were deleted from it
+    checked: int  # how many of those there are up to the last one that was found
+    after: int  # where the next request goes on
+    differs: bool  # the log does not have the next message
+
+
 class ByeReply(NamedTuple):
     client_id: str
 
@@ -125,7 +134,7 @@ class Other(NamedTuple):
     kind: str
 
 
-Reply = Union[Welcome, Ack, KeyedAck, KeyedReject, Busy, Reject, ByeReply, Nodes, Other]
+Reply = Union[Welcome, Ack, KeyedAck, KeyedReject, Busy, Reject, Compared, ByeReply, Nodes, Other]
 
 
 class Unreadable(ValueError):
@@ -192,6 +201,12 @@ def push(client_id: str, instance: int, first: int, messages: list[bytes]) -> by
     return b"".join([b"\x96", fields[1:], _COUNT.pack(0xDC, len(messages)), *messages])
 
 
+def compare(client_id: str, positions: Sequence[int], messages: list[bytes]) -> bytes:
+    """Encodes a comparison. `positions` are its fields round, after, last, first and stored."""
+    fields = _pack([VERSION, "compare", client_id, *positions])
+    return b"".join([b"\x99", fields[1:], _COUNT.pack(0xDC, len(messages)), *messages])
+
+
 def unpack(frame: bytes, unicode_errors: str) -> Any:
     """Like msgpack.unpackb(), but array fields that cannot be decoded, such as maps with integer keys, become None.
     Newer releases may append such fields. Raises ValueError or msgpack.UnpackException for an invalid frame."""
@@ -241,7 +256,10 @@ def _reply(kind: str, fields: list[Any]) -> Reply:
         case "keyed_reject", [str(client_id), request, str(code), str(text), *_] if _is_integer(request):
             return KeyedReject(client_id, request, code, text)
         case "welcome", [str() as client_id, last, node, dict() as told, *_] if _are_integers(last, node):
-            return Welcome(client_id, last, node, _limits(told), _session_epoch(told))
+            sequence = told.get("sequence")
+            return Welcome(client_id, last, node, _limits(told), _session_epoch(told), sequence if _is_integer(sequence) else None)
+        case "compared", [str(client_id), passed, checked, after, differs, *_] if _are_integers(passed, checked, after, differs):
+            return Compared(client_id, passed, checked, after, bool(differs))
         case "busy", [str() as client_id, first, retry_after_ms, *_] if _are_integers(first, retry_after_ms):
             return Busy(client_id, first, retry_after_ms)
         case "reject", [str() as client_id, sequence, str() as code, str() as text, *_] if _is_integer(sequence):
@@ -252,7 +270,7 @@ def _reply(kind: str, fields: list[Any]) -> Reply:
             return ByeReply(client_id)
         case "nodes", [ledger, list(nodes), *_] if _is_integer(ledger) and all(isinstance(node, str) for node in nodes):
             return Nodes(ledger, nodes)
-        case ("ack" | "keyed_ack" | "keyed_reject" | "welcome" | "busy" | "reject" | "bye" | "nodes"), _:
+        case ("ack" | "keyed_ack" | "keyed_reject" | "welcome" | "busy" | "reject" | "compared" | "bye" | "nodes"), _:
             raise Unreadable(f"the node sent a malformed '{kind}' reply")
     return Other(kind)
 

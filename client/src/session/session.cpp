@@ -46,6 +46,7 @@ Session::Session(Options options, std::function<Instance()> fresh_instance, cons
     if (options_.directory) dialer_.set_directory([directory = options_.directory] { return directory->nodes(); });
     if (!claim) return;
     claim_ = claim->purpose;
+    comparison_ = claim->comparison;
     options_.ephemeral = false;
     defers_hello_ = false;
     cursor_ = claim->cursor;
@@ -244,7 +245,10 @@ SessionState Session::snapshot() const {
             .message_bytes = message_bytes(),
             .cursor = cursor_,
             .former_ledgers = former_ledgers_,
-            .ended = state_ == LinkState::ended ? last_error_ : std::nullopt};
+            .ended = state_ == LinkState::ended ? last_error_ : std::nullopt,
+            .ledger = ledger_,
+            .welcome_sequence = welcome_sequence_,
+            .compared = compared_};
 }
 
 namespace {

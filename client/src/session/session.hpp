@@ -98,6 +98,8 @@ struct Claim {
     Round session_epoch{};  ///< the session to probe, or 0 for any
     Cursor cursor{};
     std::set<LedgerId> former_ledgers{};
+    /// A `compare` request, which a probe sends instead of its hello. The reply ends the session.
+    std::optional<Blob> comparison{};
 };
 
 struct SessionState {
@@ -107,7 +109,10 @@ struct SessionState {
     std::size_t message_bytes = 0;  ///< the maximum message size that both the client and its node allow
     Cursor cursor{};
     std::set<LedgerId> former_ledgers{};
-    std::optional<ClientError> ended{};  ///< why the session has ended
+    std::optional<ClientError> ended{};          ///< why the session has ended
+    LedgerId ledger{};                           ///< that of the last node, which may have replaced the cursor's
+    std::optional<Sequence> welcome_sequence{};  ///< Welcome::sequence of the first welcome
+    std::optional<Compared> compared{};
 };
 
 /// The state of the link to the current node.
@@ -270,6 +275,7 @@ private:
     void on_reply(const Ack& ack, Instant now, Actions& actions);
     void on_reply(const Busy& busy, Instant now, Actions& actions);
     void on_reply(const Reject& reject, Instant now, Actions& actions);
+    void on_reply(const Compared& compared, Instant now, Actions& actions);
     void on_reply(const ByeReply&, Instant now, Actions& actions);
     void on_reply(const KeyedAck& ack, Instant now, Actions& actions);
     void on_reply(const KeyedReject& reject, Instant now, Actions& actions);
@@ -320,6 +326,9 @@ private:
     bool leave_requested_ = false;
     std::optional<Claim::Purpose> claim_;
     bool was_welcomed_ = false;
+    std::optional<Sequence> welcome_sequence_;
+    std::optional<Blob> comparison_;
+    std::optional<Compared> compared_;
     limits::ClientLimits node_limits_;
     Instant confirmed_at_{};  ///< when the last welcome or ack arrived
     Instant pause_until_{};

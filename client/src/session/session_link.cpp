@@ -248,7 +248,7 @@ void Session::greet(Instant now, Actions& actions) {
     expect_progress(now);
     const HelloRequest hello{options_.client_id,      instance_, sent_,
                              session_epoch_to_name(), cursor_,   options_.ephemeral};
-    actions.emplace_back(SendFrame{link(), Blob::of(encode(hello))});
+    actions.emplace_back(SendFrame{link(), comparison_ ? *comparison_ : Blob::of(encode(hello))});
 }
 
 void Session::send_next(Actions& actions) {

@@ -143,6 +143,7 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
         // Make `sent_` nonzero, so that later hellos can only resume this exact session. Otherwise, a reconnect could
         // take the session back from another process, and our message numbers would no longer match the ring's.
         sent_ = std::max(welcome.last, ClientSequence{1});
+        welcome_sequence_ = welcome.sequence;
         actions.emplace_back(Welcomed{});
     }
     if (claim_ == Claim::Purpose::probe) {
@@ -170,6 +171,12 @@ void Session::on_reply(const Welcome& welcome, Instant now, Actions& actions) {
     expect_answer(now);
     expect_progress(now);
     send_pending(now, actions);
+}
+
+void Session::on_reply(const Compared& compared, Instant, Actions& actions) {
+    if (!comparison_) return;
+    compared_ = compared;
+    end({Code::closed, "the session was closed after the messages had been compared"}, actions);
 }
 
 void Session::on_reply(const Ack& ack, Instant now, Actions& actions) {
@@ -356,6 +363,7 @@ void Session::on_reply(const Reject& reject, Instant now, Actions& actions) {
 /// message, so that the others are still delivered.
 void Session::on_refused_batch(const Reject& reject, Instant now, Actions& actions) {
     const auto error = error_of(reject);
+    if (comparison_) return fail_over(error, now, actions);  // this node may not have been upgraded yet
     if ((state_ == LinkState::greeting && reject.sequence.value == 0) || claim_) {
         // Stop the client. If the hello was rejected as invalid, every other node would reject it too. If a Producer's
         // message was rejected, we cannot continue, because a Producer must not skip messages.

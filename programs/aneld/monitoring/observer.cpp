@@ -53,6 +53,7 @@ void AckTimer::replied(const ReplyClient& reply, Instant now, Histogram& latenci
                        forget(hash_of(has_session ? refusal.request.client_id : reply.connection.routing_id));
                    },
                    [](const ByeReply&) {},
+                   [](const Compared&) {},
                    [](const NodesReply&) {},
                    [](const StatusReply&) {},
                },

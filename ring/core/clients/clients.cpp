@@ -66,6 +66,10 @@ void Clients::handle_request(const ClientArrived& arrived) {
                    // Daemon::answer_question() handles `status` and `nodes` requests.
                    [&](const StatusRequest&) {},
                    [&](const NodesRequest&) {},
+                   [&](const CompareRequest& compare) {  // the daemon takes these, if there is one
+                       answers_.reply(connection, Refusal{RejectCode::malformed, "this node cannot compare messages",
+                                                          RequestId::session(compare.client_id)});
+                   },
                },
                *request);
 }

@@ -118,7 +118,7 @@ bool Hellos::welcome(NodeClient& client, const SessionEntry& session) {
     client.ended.reset();
     client.accepted = std::max(client.accepted, session.last);
     answers_.reply_to_hello(client, Welcome{client.client_id, session.last, context_.config.self,
-                                            context_.config.client_limits, session.session_epoch});
+                                            context_.config.client_limits, session.session_epoch, session.sequence});
     return true;
 }
 

@@ -128,6 +128,7 @@ private:
                 [&](const KeyedBatch&) {},  // its pushes are bid one by one
                 [&](const StatusRequest&) {},
                 [&](const NodesRequest&) {},
+                [&](const CompareRequest&) {},
             },
             request);
     }

@@ -8,7 +8,8 @@ from anel.events import Abandon, Accepted, Claim, Connected, Disconnected, Ended
 from tests.client.python.session_fixture import World  # first: it says where the package is
 
 CURSOR = wire.ClientCursor(5, 90, f"{190:016x}")
-CLAIMS = {None: None, "probe": Claim(True, 42, 3, CURSOR), "take_over": Claim(False, 42, 0, CURSOR)}
+CLAIMS = {None: None, "probe": Claim(True, 42, 3, CURSOR), "take_over": Claim(False, 42, 0, CURSOR),
+          "compare": Claim(True, 42, 0, CURSOR, comparison=wire.compare("tea", (3, 90, 120, 8, 10), [wire.message(0, b"a")]))}
 ROUTINE = ("open", "hello", "push", "durable")
 
 
@@ -56,9 +57,10 @@ class Player(World):
             self.step(wire.Nodes(int(self.ring["ledger"]), [f"{node}:1" for node in self.ring["living"].split("/")]), link)
         match verb, *words:
             case "welcome" | "meet", last:
+                sequence = int(named.pop("sequence")) if "sequence" in named else None
                 limits = {name if name == "window_bytes" else f"max_{name}": int(named[name]) for name in named}
                 last = self.acked if last == "all" else int(last)
-                self.step(wire.Welcome("tea", last, 0, wire.Limits(**limits), int(self.ring["session_epoch"])), link)
+                self.step(wire.Welcome("tea", last, 0, wire.Limits(**limits), int(self.ring["session_epoch"]), sequence), link)
             case "push" | "send" | "keyed" | "send_keyed", *_:
                 self.add(words, verb)
             case "wait", milliseconds:
@@ -70,6 +72,14 @@ class Player(World):
                 self.step(wire.KeyedAck("tea", [self.requests[name] for name in acks[::2]], sequences, 9, f"{100 + sequences[0]:016x}"))
             case "keyed_reject", name, code:
                 self.step(wire.KeyedReject("tea", self.requests[name], code, "why"))
+            case "compared", *numbers:
+                self.step(wire.decode(msgpack.packb([1, "compared", "tea", *map(int, numbers)])))
+            case ["compared?"]:
+                self.log.append(" ".join(str(int(field)) for field in found[1:]) if (found := session.snapshot.compared) else "none")
+            case ["sequence?"]:
+                self.log.append(str(session.snapshot.welcome_sequence or "none"))
+            case ["ledger?"]:
+                self.log.append(str(session.snapshot.ledger))
             case "busy", first, milliseconds:
                 self.busy(int(first), int(milliseconds))
             case "reject", sequence, code:
@@ -140,7 +150,7 @@ class Player(World):
                 self.log.append("end" if isinstance(action, Ended) else "welcomed")
 
     def record_request(self, request):
-        assert request[0] in ("keyed_push", "keyed_batch") or request[1:3] in ([], ["tea", self.session.instance])
+        assert request[0] in ("keyed_push", "keyed_batch", "compare") or request[1:3] in ([], ["tea", self.session.instance])
         match request:
             case "keyed_push", *_:
                 self.record_request(["keyed_batch", "tea", [[1, *request]]])
@@ -154,6 +164,8 @@ class Player(World):
                 self.log[-1] += " ephemeral" * (more[2:] == [{"ephemeral": 1}])
             case "push", _, _, first, messages:
                 self.log.append(" ".join([f"push {first}", *(shown(payload) for _, payload in messages)]))
+            case "compare", "tea", *positions, messages:
+                self.log.append(" ".join(["compare", *map(str, positions), *(shown(payload) for _, payload in messages)]))
             case "nodes", *_:
                 self.log.append("probe")
             case "bye", *_:

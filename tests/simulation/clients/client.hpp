@@ -78,6 +78,7 @@ private:
     void on(const TextError&) { throw Violation{"a client of msgpack was answered in plain text"}; }
     void on(const KeyedAck&) { throw Violation{"nobody sent a keyed push"}; }
     void on(const KeyedReject&) { throw Violation{"nobody sent a keyed push"}; }
+    void on(const Compared&) { throw Violation{"nobody asked for a comparison"}; }
     void on(const StatusReply&) { throw Violation{"nobody asked for status"}; }
     void wait_for(Duration at_least, Duration at_most);
 

@@ -85,6 +85,7 @@ class Admission(unittest.TestCase):
         alice = self.connect(1, secret)
         self.assertEqual(self.ask(alice, "hello", "bob", 7, 0)[:4], ["reject", "bob", 0, "wrong_name"])
         self.assertEqual(self.ask(alice, "push", "old", 7, 1, [[1, "never"]])[3], "wrong_name")
+        self.assertEqual(self.ask(alice, "compare", "old", 0, 0, 0, 0, 0, [[0, "guess"]])[3], "wrong_name")
         self.assertEqual(self.ask(alice, "hello", "alice/1", 7, 0)[0], "welcome")
         self.assertEqual(self.ask(alice, "push", "alice/1", 7, 1, [[1, "by alice"]])[0], "ack")
         reader = self.connect(1, secret, port="ANEL_FEED_PORT")
