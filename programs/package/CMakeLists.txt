@@ -16,7 +16,8 @@ endfunction()
 install_for_debian(FILES ${debian}/aneld@.service ${debian}/anel-signer.service ${debian}/anel-backup.service
                    ${debian}/anel-backup.timer
                    ${debian}/anel-gateway.service ${debian}/anel-gateway.socket ${debian}/anel-forward@.service
-                   ${debian}/anel-offsite.service DESTINATION lib/systemd/system)
+                   ${debian}/anel-relay@.service ${debian}/anel-offsite.service DESTINATION lib/systemd/system)
+install_for_debian(PROGRAMS ${debian}/anel-relay DESTINATION bin)
 install_for_debian(PROGRAMS ${debian}/check-mount ${debian}/offsite DESTINATION libexec/anel)
 install_for_debian(FILES ${debian}/aneld.env ${debian}/aneld-0.env ${debian}/aneld-1.env ${debian}/aneld-2.env
                    ${debian}/backup.env ${debian}/gateway.env DESTINATION /etc/anel)
@@ -73,8 +74,8 @@ string(REGEX REPLACE "\n$" "" CPACK_DEBIAN_MAIN_DESCRIPTION "${description}")
 set(CPACK_DEBIAN_MAIN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_MAIN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_MAIN_PACKAGE_DEPENDS "adduser, python3")
-set(CPACK_DEBIAN_MAIN_PACKAGE_RECOMMENDS "python3-zmq, python3-msgpack")  # only the Python client needs them
-set(CPACK_DEBIAN_MAIN_PACKAGE_SUGGESTS restic)
+set(CPACK_DEBIAN_MAIN_PACKAGE_RECOMMENDS "python3-zmq, python3-msgpack")  # only the Python client and the relay need them
+set(CPACK_DEBIAN_MAIN_PACKAGE_SUGGESTS "python3-psycopg, restic")
 set(CPACK_DEBIAN_MAIN_PACKAGE_CONTROL_EXTRA ${debian}/conffiles ${debian}/postinst ${debian}/prerm ${debian}/postrm)
 
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME libanel-dev)

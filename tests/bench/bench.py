@@ -9,13 +9,13 @@ import tempfile
 import time
 
 from tests.bench import (archives, backups, callers, cpu_clients, cpu_commands, erasures, events, fields, gateway, idle,
-                         light_traffic, live_readers, machine, measure, old_ledgers, page, pauses, peers, reading, remote_search,
-                         replication, resuming, scenarios, signing, slow_disks, static_build, writing)
+                         light_traffic, live_readers, machine, measure, old_ledgers, page, pauses, peers, reading, relay,
+                         remote_search, replication, resuming, scenarios, signing, slow_disks, static_build, writing)
 from tests.support.harness import BINARIES, REPOSITORY, TimedOut
 
 MODULES = (writing, replication, pauses, idle, live_readers, events, fields, cpu_commands, cpu_clients, reading, archives,
-           remote_search, callers, light_traffic, gateway, resuming, signing, backups, erasures, old_ledgers, slow_disks,
-           static_build, scenarios)
+           remote_search, callers, light_traffic, gateway, resuming, relay, signing, backups, erasures, old_ledgers,
+           slow_disks, static_build, scenarios)
 RESULTS = REPOSITORY / "build" / "bench"
 
 

@@ -137,9 +137,6 @@ class Outage(SystemDaemons, Syslog, Shipping, WithPostgreSQL):
         return contextlib.closing(sqlite3.connect(self.folder / file, isolation_level=None, timeout=TIMEOUT))
 
     def start_outboxes(self):
-        (_, _, schema), (_, _, relay), *_ = guide_runner.blocks("outbox")
-        (self.folder / "relay.py").write_text(relay)
-
         def in_sqlite(script):
             with self.sqlite("shop.db") as database:
                 database.executescript(script)
@@ -149,10 +146,10 @@ class Outage(SystemDaemons, Syslog, Shipping, WithPostgreSQL):
 
         def insert(run, lines):
             run("INSERT INTO outbox (body) VALUES " + ", ".join(f"('{line}')" for line in lines))
-        in_sqlite(schema.replace(*re.search(r"replace `(.*?)` with `(.*?)`", guide_runner.page("outbox")).groups()))
-        in_postgresql(schema)
         for name, database in ("outbox_sqlite", "shop.db"), ("outbox_postgresql", "postgresql:///postgres"):
-            self.start(sys.executable, "relay.py", self.ring.addresses(), name, database, cwd=self.folder, popen=Watched)
+            relay = sys.executable, "-m", "anel.relay_command", self.ring.addresses(), database, "--id", name
+            self.assertEqual(self.start(*relay, "--once", cwd=self.folder).wait(TIMEOUT), 0)  # creates the tables
+            self.start(*relay, cwd=self.folder, popen=Watched)
         return {"outbox_sqlite": functools.partial(insert, in_sqlite), "outbox_postgresql": functools.partial(insert, in_postgresql)}
 
     def start_sinks(self):

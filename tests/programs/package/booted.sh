@@ -122,6 +122,19 @@ systemctl restart anel-forward@sink
 eventually 'anel read --json --exec cat | cmp -s - /var/lib/anel-forward-sink/rows'
 systemctl disable --now anel-forward@sink
 
+echo "the relay's unit sends the rows of a SQLite file"
+install -d -o nobody /srv/shop
+sed -n '/^anel key new orders/,/^systemctl/p' /source/docs/guides/outbox.md | sed 's,postgresql:///shop,/srv/shop/shop.db,; s/ --now//' | sh -e
+mkdir /etc/systemd/system/anel-relay@orders.service.d
+printf '[Service]\nUser=nobody\nReadWritePaths=/srv/shop\n' >/etc/systemd/system/anel-relay@orders.service.d/override.conf
+systemctl daemon-reload
+systemctl start anel-relay@orders
+eventually 'journalctl -qu anel-relay@orders | grep -q created'
+as nobody python3 -c 'import sqlite3
+sqlite3.connect("/srv/shop/shop.db", isolation_level=None).execute("INSERT INTO outbox (body) VALUES (?)", ["order 17"])'
+eventually '[ "$(anel read -c --client orders --grep "order 17")" = 1 ]'
+systemctl disable --now anel-relay@orders
+
 echo "a signer that was installed by hand signs, and its key is found"
 fails systemctl start anel-signer
 anel key new signer --rights read

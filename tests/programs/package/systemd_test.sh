@@ -26,7 +26,7 @@ root=${ANEL_BARE_ROOT:-$stage/root}
 cp "$stage"/test/anel.deb "$root"
 cp --remove-destination /etc/resolv.conf /etc/hosts "$root/etc"
 "$here/systems/enter.sh" "$root" sh -c 'apt-get -qq update &&
-    apt-get -qq satisfy -y --no-install-recommends dbus prometheus \
+    apt-get -qq satisfy -y --no-install-recommends dbus prometheus python3-zmq python3-msgpack \
         "$(dpkg-deb -f /anel.deb Depends)"' >"$stage/apt.log" 2>&1 ||
     { tail "$stage/apt.log"; exit 1; }
 
