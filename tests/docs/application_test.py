@@ -6,9 +6,11 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from unittest import mock
 
+import anel
 from tests.docs import guide_runner
-from tests.docs.common import BINARIES, REPOSITORY, TIMEOUT, free_ports
+from tests.docs.common import BINARIES, REPOSITORY, TIMEOUT, free_ports, throw_away_ring
 
 RECIPES = {language: text for _, language, text in guide_runner.blocks("test-your-application")}
 
@@ -34,6 +36,17 @@ class ThrowAwayNode(unittest.TestCase):
 
     def test_the_python_recipe_works(self):
         self.check("test_payments.py", RECIPES["python"], sys.executable, "-m", "unittest")
+
+    def test_a_ring_takes_settings_ignores_the_environment_and_says_why_it_does_not_start(self):
+        self.enterContext(mock.patch.dict(os.environ, ANEL_DATA="/nonexistent", ANEL_LEDGER="nats://127.0.0.1:1"))
+        ring, _ = throw_away_ring(self, nodes=3, format="jsonl")
+        with anel.Client(ring.nodes, "tea") as client, anel.Reader(ring.feeds) as reader:
+            client.send(b"two\nlines \xff")
+            self.assertEqual((reader.read(TIMEOUT).client_id, ring.messages()), ("tea", ["two\nlines \udcff"]))
+        with self.assertRaisesRegex(RuntimeError, "did not start.*--formt"), anel.testing.ring(formt="jsonl"):
+            pass
+        with mock.patch.dict(os.environ, PATH=""), self.assertRaisesRegex(RuntimeError, "aneld is not on the PATH"), anel.testing.ring():
+            pass
 
     def test_the_shell_recipe_works(self):
         self.check("test.sh", RECIPES["sh"].replace("5600", str(*free_ports(1))), "sh", "test.sh")

@@ -1,13 +1,11 @@
 """Runs the commands in docs/reference/audit.md that need no containers. tests/compose/audit_test.sh runs the others."""
 
 import os
-import pathlib
 import re
 import subprocess
 import unittest
 
-from tests.docs.common import BINARIES, REPOSITORY, TIMEOUT
-from tests.support.ring import Ring  # after common, which says where it is
+from tests.docs.common import REPOSITORY, TIMEOUT, throw_away_ring
 
 PAGE = (REPOSITORY / "docs" / "reference" / "audit.md").read_text(encoding="utf-8")
 # As in the guide, which guides_test.py runs, but in the format classic, as under Compose.
@@ -22,12 +20,10 @@ anel verify --proof 1.tlog-proof --public-key signing.key.pub
 class Audit(unittest.TestCase):
     def test_the_commands_work_and_print_what_the_page_shows(self):
         since = re.search(r"^```sh\n(.*?)^```", PAGE.split("## Detect a fork")[1], re.MULTILINE | re.DOTALL)[1]
-        ring = self.enterContext(Ring(BINARIES, nodes=1))
-        ring.wait_healthy()
-        pathlib.Path(ring.folder, "shared_data").symlink_to(ring.data)
-        environment = {"PATH": f"{BINARIES}:{os.environ['PATH']}", "ANEL_NODES": ring.addresses()}
+        ring, folder = throw_away_ring(self)
+        environment = {"PATH": os.environ["PATH"], "ANEL_NODES": ring.nodes}
         commands = FIRST_HEAD + "cp heads/checkpoint held; anel send later\n" + FIRST_HEAD.splitlines()[1] + "\n" + since
-        printed = subprocess.check_output(["sh", "-ec", "anel send 'pay 100 to Ana' more\n" + commands], cwd=ring.folder,
+        printed = subprocess.check_output(["sh", "-ec", "anel send 'pay 100 to Ana' more\n" + commands], cwd=folder,
                                           env=environment, text=True, timeout=TIMEOUT)
 
         def plain(text):

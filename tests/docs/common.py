@@ -1,15 +1,26 @@
 """Shared helpers for the documentation tests."""
 
+import os
 import pathlib
 import socket
 import subprocess
 import unittest
+from unittest import mock
 
+import anel
 from tests.support import harness
 from tests.support.harness import REPOSITORY, TIMEOUT, wait_until  # noqa: F401
 from tests.support.ports import free_ports, free_port_ranges  # noqa: F401
 
 BINARIES = pathlib.Path(harness.BINARIES)
+
+
+def throw_away_ring(test, **settings):
+    """Starts a ring as the guides tell applications to, and returns it with a folder in which it is `shared_data`."""
+    test.enterContext(mock.patch.dict(os.environ, PATH=f"{BINARIES}:{os.environ['PATH']}"))
+    ring = test.enterContext(anel.testing.ring(**settings))
+    (ring.folder.parent / "shared_data").symlink_to(ring.folder)
+    return ring, ring.folder.parent
 
 
 def need_default_ports():

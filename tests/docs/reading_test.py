@@ -3,15 +3,13 @@ documented."""
 
 import json
 import os
-import pathlib
 import re
 import subprocess
 import sys
 import unittest
 
 from tests.docs import guide_runner
-from tests.docs.common import BINARIES, REPOSITORY, TIMEOUT, free_ports
-from tests.support.ring import Ring, wait_until
+from tests.docs.common import REPOSITORY, TIMEOUT, throw_away_ring, wait_until
 
 PAGE = (REPOSITORY / "docs" / "guides" / "reading.md").read_text(encoding="utf-8").split("\n## In a program")[0]
 REFERENCE = (REPOSITORY / "docs" / "reference" / "reading.md").read_text(encoding="utf-8")
@@ -23,21 +21,18 @@ def blocks(text, language):
 
 class Reading(unittest.TestCase):
     def start(self, **settings):
-        self.ring = self.enterContext(Ring(BINARIES, nodes=1, settings=settings))
-        self.ring.wait_healthy()
-        self.folder = pathlib.Path(self.ring.folder)
-        (self.folder / "shared_data").symlink_to(self.ring.data)
+        self.ring, self.folder = throw_away_ring(self, **settings)
 
     def shell(self, commands, code=0):
         """@return what they print, errors included"""
-        environment = {"PATH": f"{BINARIES}:{os.environ['PATH']}", "ANEL_NODES": self.ring.addresses()}
+        environment = {"PATH": os.environ["PATH"], "ANEL_NODES": self.ring.nodes}
         done = subprocess.run(["sh", "-ec", commands], cwd=self.folder, env=environment, text=True, timeout=TIMEOUT,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
         self.assertEqual(done.returncode, code, f"{commands}\n{done.stdout}")
         return done.stdout
 
     def test_each_command_of_the_page_works(self):
-        self.start(ANEL_FORMAT="jsonl")
+        self.start(format="jsonl")
         # guides_test.py runs those that are shown with their output.
         choices, resume, rewind, forward = blocks(PAGE, "sh")
         self.shell("anel send 'hello, ring'; anel send --id orders/7 two three; anel send four")
@@ -66,13 +61,12 @@ class Reading(unittest.TestCase):
         self.assertEqual(self.shell("anel read --raw", code=1), "hello, ring\ntwo\n" + error)
 
     def test_the_example_reader_in_the_protocol_starts_at_the_oldest_file(self):
-        port, = free_ports(1)
-        self.start(ANEL_FEED_PORT=str(port))
+        self.start()
         self.shell("anel send removed; anel rotate; anel send one two; rm shared_data/output.000001.txt")
         wait_until(lambda: self.shell("anel prune >/dev/null 2>&1; anel read --raw 2>&1; true") == "one\ntwo\n", "the file is given up")
         protocol = (REPOSITORY / "docs" / "reference" / "protocol.md").read_text(encoding="utf-8")
         program, = blocks(protocol.split("# Part 3")[1], "python")
-        with subprocess.Popen(["timeout", str(TIMEOUT), sys.executable, "-c", program.replace("7001", str(port))],
+        with subprocess.Popen(["timeout", str(TIMEOUT), sys.executable, "-c", program.replace("127.0.0.1:7001", self.ring.feeds)],
                               stdout=subprocess.PIPE) as reader:
             self.shell("anel send three")
             expected = b"2 b'one'\n3 b'two'\n4 b'three'\n"
