@@ -16,7 +16,7 @@ endif()
 add_library(common_system STATIC
   files/io/bad_blocks.cpp files/io/durable_file.cpp files/io/env.cpp files/io/file.cpp files/io/file_lock.cpp
   files/io/folder.cpp files/io/handle.cpp files/io/mapped_page.cpp
-  files/io/stored_bytes.cpp files/io/state_lock.cpp files/io/system_calls.cpp
+  files/io/stored_bytes.cpp files/io/system_calls.cpp
   files/users/path_walk.cpp files/users/permissions.cpp
   files/users/privilege.cpp files/users/root_files.cpp
   files/data_folder/folder_version.cpp
@@ -37,7 +37,7 @@ target_link_libraries(common_json PUBLIC anel_common)
 
 # HTTP and TLS, for the status page, the gateway and the monitoring pages of NATS. Only this folder includes Boost.Asio and
 # Boost.Beast, because their templates take half a minute to compile.
-add_library(common_http STATIC http/reloaded_file.cpp http/server.cpp)
+add_library(common_http STATIC http/server.cpp)
 target_link_libraries(common_http PUBLIC common_system PRIVATE Boost::headers OpenSSL::SSL)
 add_library(common_http_client STATIC http/client.cpp)  # only for NATS
 target_link_libraries(common_http_client PUBLIC common_http PRIVATE Boost::headers OpenSSL::SSL)

@@ -1,9 +1,12 @@
 // A small file of secrets that may be edited or replaced while a server runs.
 #pragma once
 
+#include <fcntl.h>
 #include <string>
+#include <utility>
 
 #include "common/base/result.hpp"
+#include "common/text/small_file.hpp"
 
 namespace anel {
 
@@ -24,5 +27,14 @@ private:
     std::string path_;
     Result<std::string> text_ = failure(ErrorCode::bad_configuration, "not read yet");
 };
+
+inline bool ReloadedFile::reload() {
+    std::error_code ignored;
+    auto text = std::filesystem::is_other(path_, ignored)
+                    ? failure(ErrorCode::bad_configuration, path_ + " must be a regular file, because it is read again")
+                    : read_small_file(path_, O_NONBLOCK);
+    if (!text) text.error().code = ErrorCode::bad_configuration;
+    return std::exchange(text_, text) != text;
+}
 
 }  // namespace anel

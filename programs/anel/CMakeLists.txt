@@ -2,7 +2,7 @@
 set(with_all_commands main.cpp command_line.cpp completion.cpp help.cpp)
 anel_module(anel_commands . EXCEPT ${with_all_commands} doctor/check_ledger.cpp doctor/no_nats.cpp UNITS 2
             HOT gateway/body.cpp read/context.cpp read/cursor_file.cpp read/field_counter.cpp read/printer.cpp
-                read/saved_position.cpp read/searcher.cpp read/short_rows.cpp send/decompressor.cpp send/follow
+                read/saved_position.cpp read/searcher.cpp send/decompressor.cpp send/follow
                 send/input_format.cpp send/line_reader.cpp send/one_source.cpp send/state.cpp send/unpacked_input.cpp
                 support/retrying_source.cpp support/time_text.cpp
             USES programs_shared anel_client common_http prometheus-cpp::core ZLIB::ZLIB PkgConfig::zstd)

@@ -12,8 +12,8 @@
 
 #include "common/base/print_error.hpp"
 #include "common/files/users/privilege.hpp"
+#include "common/text/edit_distance.hpp"
 #include "programs/shared/cli/console.hpp"
-#include "programs/shared/cli/edit_distance.hpp"
 #include "ring/core/version.hpp"
 
 namespace anel::command {

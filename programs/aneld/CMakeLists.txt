@@ -9,7 +9,7 @@ add_library(aneld_page STATIC page.cpp)
 target_link_libraries(aneld_page PRIVATE anel_flags)
 
 anel_module(aneld_node . EXCEPT main.cpp nats no_nats.cpp
-            HOT daemon.cpp disk_watch.cpp progress_watch.cpp space_check.cpp monitoring/observer.cpp
+            HOT daemon.cpp disk_watch.cpp progress_watch.cpp monitoring/observer.cpp
             USES programs_shared ring_driver common_http aneld_page prometheus-cpp::core)
 
 # Both define run_replicated_node(), and the program gets one of them.

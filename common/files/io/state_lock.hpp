@@ -1,10 +1,13 @@
 // Keeps two runs of a command from using the same state file or folder.
 #pragma once
 
+#include <atomic>
+#include <format>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "common/base/print_error.hpp"
 #include "common/files/io/handle.hpp"
 
 namespace anel {
@@ -16,6 +19,17 @@ enum class WithoutLocks {
 };
 
 /// Locks the state until its handle is closed. Returns why the command must stop, which is `in_use` if another run has the lock.
-[[nodiscard]] std::optional<std::string> lock_state(const Handle& state, std::string_view in_use, WithoutLocks policy);
+[[nodiscard]] inline std::optional<std::string> lock_state(const Handle& state, std::string_view in_use,
+                                                           WithoutLocks policy) {
+    const auto lock = state.lock(LockKind::exclusive);
+    if (lock == Lock::taken) return std::nullopt;
+    if (lock == Lock::busy) return std::string{in_use};
+    const auto cause = std::format("cannot be locked: {}", reason_of(lock.error()));
+    if (policy == WithoutLocks::stop) return cause + "; use a file system that has locks";
+    static std::atomic_flag has_warned;
+    if (!has_warned.test_and_set())
+        print_error("anel: {} {}; make sure that no other command uses it\n", state.path(), cause);
+    return std::nullopt;
+}
 
 }  // namespace anel

@@ -32,11 +32,19 @@ struct Command {
 };
 
 /// Adds `--nodes`, which defaults to ANEL_NODES.
-void add_nodes_option(Command& command, std::string& nodes);
+inline void add_nodes_option(Command& command, std::string& nodes) {
+    constexpr auto help =
+        "Comma-separated host:port list; host:5001..5005 is a port range (default: the data folder's)";
+    command.add("--nodes", &nodes, help, "LIST").variable = "ANEL_NODES";
+}
 /// Adds `--key`. Its default is ANEL_KEY.
-void add_key_option(Command& command, std::string& key_file);
+inline void add_key_option(Command& command, std::string& key_file) {
+    command.add("--key", &key_file, "Client key file, created by anel key new", "FILE").variable = "ANEL_KEY";
+}
 /// Adds `--timeout`, in seconds. Its default is the current value of `seconds`.
-void add_timeout_option(Command& command, double& seconds, const std::string& help, std::uint64_t least_ms = 1);
+inline void add_timeout_option(Command& command, double& seconds, const std::string& help, std::uint64_t least_ms = 1) {
+    command.add("--timeout", as_timeout(&seconds, least_ms), help, "SECONDS").show_default = true;
+}
 /// Returns at most 24 days.
 [[nodiscard]] inline int timeout_ms_of(double seconds) {
     return static_cast<int>(std::min<long>(std::lround(seconds * 1000), INT_MAX));

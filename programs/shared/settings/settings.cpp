@@ -6,8 +6,8 @@
 #include <format>
 
 #include "common/base/try.hpp"
+#include "common/text/edit_distance.hpp"
 #include "common/text/lines.hpp"
-#include "programs/shared/cli/edit_distance.hpp"
 #include "programs/shared/cli/quantity.hpp"
 #include "programs/shared/settings/memory.hpp"
 #include "store/replication/engine_address.hpp"
