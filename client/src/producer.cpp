@@ -69,7 +69,7 @@ public:
     }
 
     [[nodiscard]] Progress progress() const {
-        if (!is_running()) return {.last_sequence = {}, .state = given_.state};
+        if (!is_running() || state_.is_stale()) return {.last_sequence = {}, .state = given_.state};
         if (repeats_) return {state_.count, state_.cursor.sequence, to_text(state_)};
         const auto session = shell->session_state();
         auto state = state_;
@@ -308,14 +308,7 @@ private:
         if (!answer.compared) return std::unexpected{*answer.ended};
         const auto& [client_id, passed, checked, after, differs] = *answer.compared;
         if (checked > 0) repeats.checked = state_.count + checked;
-        if (differs) {
-            return producer_error(
-                Code::state_stale,
-                std::format(
-                    "message {} of client id '{}' differs from the one in the ring, so the application's data is "
-                    "an old copy. To send the messages after {}, save Producer::state_at({}) as its state",
-                    state_.count + passed + 1, options_.client_id, repeats.checked, repeats.checked));
-        }
+        if (differs) return fail_for_good({.count = state_.count + passed + 1, .last = {repeats.checked + 1}});
         const Ordinal first{state_.count - resumed_at_ + 1};
         for (auto left = passed; left > 0 && !repeats.posted.empty(); --left, repeats.posted.pop_front()) {
             repeats.bytes -= repeats.posted.front().size();
@@ -336,7 +329,12 @@ private:
     /// messages would then be skipped as already sent.
     Done check_max_count(std::uint64_t count) {
         if (state_.is_reset || !given_.max_count || count <= *given_.max_count) return {};
-        state_ = {.count = count};
+        return fail_for_good({.count = count});
+    }
+
+    /// @param stale  if it has `last`, message `count` has differed, and `last` is the first one that may be missing
+    Done fail_for_good(ProducerState stale) {
+        state_ = std::move(stale);
         auto error = stale_error();
         if (const auto saved = save(); !saved) {
             error.error().text += std::format(" (this error could not be stored: {})", saved.error().text);
@@ -345,6 +343,14 @@ private:
     }
 
     [[nodiscard]] std::unexpected<ClientError> stale_error() const {
+        if (state_.last.value > 0) {
+            return producer_error(
+                Code::state_stale,
+                std::format(
+                    "message {0} of client id '{1}' differs from the one in the ring, so the application's data is "
+                    "an old copy. To send the messages after {2}, save Producer::state_at({2}) as its state",
+                    state_.count, options_.client_id, state_.last.value - 1));
+        }
         return producer_error(
             Code::state_stale,
             std::format("the ring has acked {} of client id '{}', more than the application has produced, so the "

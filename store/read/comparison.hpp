@@ -67,7 +67,20 @@ private:
         return true;
     }
 
+    /// In a search, each deleted or erased message may have been a wanted one, if a later one follows it.
+    void find(const ParsedMessage& message) {
+        auto later = messages_;
+        auto candidate = wanted_;
+        std::uint64_t skipped = 0;
+        for (; candidate && skipped < gone_ && message.payload() != candidate->payload; ++skipped)
+            candidate = later.try_next();
+        if (!candidate || message.payload() != candidate->payload) return;
+        for (gone_ = 0; skipped > 0; --skipped) pass();
+        check(message);
+    }
+
     void take_gone(Sequence until) {
+        gone_ += until.value - result_.after.value;
         for (; goes_by_position() && is_open() && earliest() <= until; pass()) result_.after = earliest();
         if (wanted_) result_.after = until;
     }
@@ -78,7 +91,7 @@ private:
         const auto& client = message.client;
         const bool may_be_ours = !client || client->client_id == request_.client_id;
         if (is_search()) {
-            if (may_be_ours) check(message);
+            if (may_be_ours) find(message);
         } else if (!client) {
             const bool is_last_chance = message.sequence >= latest();
             result_.differs = !(message.sequence >= earliest() && check(message)) && is_last_chance;
@@ -96,6 +109,7 @@ private:
     std::optional<Message> wanted_;  ///< the first message that has not passed
     Sequence last_;
     Compared result_;
+    std::uint64_t gone_ = 0;  ///< since the last message that was found
 };
 
 }  // namespace anel

@@ -96,7 +96,8 @@ def measured(database, place, *_):
 
 def rows():
     def ratio(what, case, at_most):
-        return Limit(f"time for {what}, against the copy", lambda run: run[f"relay_{case}_ms"] / run[f"copy_{case}_ms"], at_most=at_most)
+        return Limit(f"time for {what}, against the copy", lambda run: run[f"relay_{case}_ms"] / run[f"copy_{case}_ms"],
+                     at_most=at_most)
     limits = [ratio("100 rows", "new_few", 1.5), ratio("50,000 rows", "new_many", 3),
               ratio("100 rows after a million kept ones", "old_few", 1.5), ratio("50,000 rows after those", "old_many", 3)]
     return [Row(f"relay-{name.lower()}", f"relaying an outbox in {name}", functools.partial(measured, database), limits)

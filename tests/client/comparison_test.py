@@ -19,7 +19,10 @@ class Classic(unittest.TestCase):
         self.state, self.name = None, "tea"
 
     def producer(self):
-        return anel.Producer(self.ring.addresses(), self.name, state=self.state, save_state=lambda state: setattr(self, "state", state))
+        return anel.Producer(self.ring.addresses(), self.name, state=self.state, save_state=self.save)
+
+    def save(self, state):
+        self.states, self.state = [self.state, state], state
 
     def crash_after(self, rows, saved, between=lambda number: None):
         """Sends the rows, but saves only the state after the first `saved`."""
@@ -44,11 +47,13 @@ class Classic(unittest.TestCase):
         return [text for text in self.ring.anel("read", self.ring.data, "--raw").stdout.splitlines() if text.startswith("row")]
 
     def assert_differs(self, rows, number, page=1 << 30):
+        """The error stays, even with other rows. Afterwards, this puts the earlier state back."""
         before = self.stored()
-        for _ in range(2):
+        for tried in rows, []:
             with self.assertRaisesRegex(anel.ResumeError, rf"state_stale: message {number} differs.*state_at\({number - 1}\)"):
-                self.send(rows, page)
+                self.send(tried, page)
         self.assertEqual(self.stored(), before)
+        self.state = self.states[-2]
 
     def test_any_changed_message_stops_the_producer_and_no_other_does(self):
         chance = random.Random(7)
@@ -115,6 +120,7 @@ class Jsonl(Classic):
         self.ring.anel("erase", self.ring.data, "--sequence", "2,5", "--reason", "test", "--yes").check_returncode()
         with self.assertRaisesRegex(anel.ResumeError, r"message 3 differs.*state_at\(1\)"):
             self.send(["row 1", "row a", "row b"])
+        self.state = self.states[-2]
         self.send([*rows, "row 6"], page=1)
         self.assertEqual(self.stored(), ["row 1", "row 3", "row 4", "row 6"])
 

@@ -81,7 +81,7 @@ class Outbox:
 
     def highest(self, table: str) -> int:
         """Returns the highest number that was sent, or that a row of this table has."""
-        return max(self.sent, self._rows(f"SELECT coalesce(max(number), 0) FROM {table}")[0][0])
+        return max(self.sent, int(self._rows(f"SELECT coalesce(max(number), 0) FROM {table}")[0][0]))
 
     def numbered_after(self, count: int) -> list[Row]:
         """Returns the next page of the rows that have a number. Kept rows come first, if the ring has lost them."""
@@ -102,6 +102,13 @@ class Outbox:
         """Yields the rows in the order in which a relay sends them."""
         for row_id, in self._rows("SELECT id FROM outbox ORDER BY number IS NULL, number, id"):
             yield from map(Row._make, self._rows("SELECT number, id, CAST(body AS TEXT) FROM outbox WHERE id = ?", row_id))
+
+    def kept(self, last: int) -> Iterator[Row]:
+        """Yields the rows of `outbox_sent` up to this number."""
+        number, last = 0, min(last, self.highest("outbox_sent"))
+        while number < last and (rows := self.numbered_after(number)):
+            yield from (row for row in rows if (row.number or 0) <= last)
+            number = rows[-1].number or last
 
     def save(self, state: str, sent: int | None = None) -> None:
         """Raises Replaced unless the table still has the last state that this relay has seen."""
@@ -151,10 +158,11 @@ class Outbox:
         return kept
 
     def skip(self, state: str, sent: int, ids: list[int]) -> None:
-        """Keeps these rows, which the ring already has, as its last messages. The others get new numbers later."""
+        """Keeps these rows, which the ring already has, as the next after those that were kept. The others get new numbers later."""
         with self._transaction():
+            first = self.highest("outbox_sent") + 1
             self.save(state, sent)
-            for number, row_id in enumerate(ids, sent - len(ids) + 1):
+            for number, row_id in enumerate(ids, first):
                 self._run("INSERT INTO outbox_sent SELECT ?, id, body, ? FROM outbox WHERE id = ?", number, int(time.time()), row_id)
                 self._run("DELETE FROM outbox WHERE id = ?", row_id)
             self._run("UPDATE outbox SET number = NULL WHERE number IS NOT NULL")

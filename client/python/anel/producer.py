@@ -163,8 +163,8 @@ class Producer:
             raise ended.again()
 
     def progress(self) -> Progress:
-        """Returns the current progress. Until `resume` succeeds, only `state` is set."""
-        if self._client is None or not self._is_resumed:
+        """Returns the current progress. Until `resume` succeeds, and after `state_stale`, only `state` is set."""
+        if self._client is None or not self._is_resumed or self._state.is_stale:
             return Progress(0, 0, self._text)
         session = self._client.snapshot
         if self._comparison is not None:
@@ -263,8 +263,7 @@ class Producer:
             comparison.run(timeout)
             if comparison.differs:
                 first, same = self._state.durable + comparison.passed + 1, self._state.durable + comparison.checked
-                why = f"message {first} differs from the one in the ring, so the application's data is an old copy"
-                raise ResumeError("state_stale", f"{why}. To send the messages after {same}, store Producer.state_at({same})")
+                self._fail_for_good(ProducerState(first, last=same + 1))
         except TimeoutError:
             raise
         except BaseException as error:
@@ -345,8 +344,11 @@ class Producer:
         """
         if self._state.is_reset or self._max_count is None or count <= self._max_count:
             return
+        self._fail_for_good(ProducerState(count))
+
+    def _fail_for_good(self, stale: ProducerState) -> None:
         try:
-            self._save(ProducerState(count))
+            self._save(stale)
         except Exception as error:
             raise _stale_error(self._state, f" (this error could not be stored: {error!r})") from error
         raise _stale_error(self._state)
@@ -357,6 +359,10 @@ class Producer:
 
 
 def _stale_error(state: ProducerState, note: str = "") -> ResumeError:
+    if state.last:
+        why = f"message {state.durable} differs from the one in the ring, so the application's data is an old copy"
+        same = state.last - 1
+        return ResumeError("state_stale", f"{why}. To send the messages after {same}, store Producer.state_at({same}){note}")
     why = (f"the ring has acked {plural(state.durable, 'message')}, more than the application has produced, "
            "so the application's data is an old copy")
     return ResumeError("state_stale", f"{why}. To continue, store Producer.state_at(count){note}")

@@ -32,7 +32,7 @@ class ProducerState(NamedTuple):
     @property
     def is_stale(self) -> bool:
         """Whether this state records a `state_stale` failure. No other state has a count without an instance or a
-        reset.
+        reset. If `last` is set, message `durable` has differed, and `last` is the first one that may be missing.
         """
         return self.durable > 0 and not self.instance and not self.is_reset
 

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import time
 from dataclasses import dataclass
-from typing import Callable
+from itertools import islice
+from typing import Callable, Iterable
 
 from .outbox import PAGE_ROWS, Outbox, Row
 from .outcome import Error, Refused, ResumeError
@@ -35,8 +36,8 @@ class Settings:
 
 
 class Relay:
-    """A row's number is its client sequence plus an offset. No restore changes that offset, so the ring's count always
-    tells which rows it has."""
+    """A row's number is its client sequence plus an offset, which changes only with the session. So the ring's count tells
+    which rows it has."""
 
     def __init__(self, outbox: Outbox, settings: Settings) -> None:
         """The caller must hold the outbox's lock."""
@@ -50,7 +51,7 @@ class Relay:
         has_run = False
         while True:
             try:
-                with self._producer(self._outbox.state, self._outbox.save) as producer:
+                with self._producer(self._outbox.state, self._save) as producer:
                     producer.resume(self._settings.timeout)
                     has_run = True
                     if self._send_numbered(producer):
@@ -82,6 +83,11 @@ class Relay:
                     raise
                 code = "other_ledger"
         self._realign(code, searches=True)
+
+    def _save(self, state: str) -> None:
+        """A stale state would replace the position at which settle_doubt() starts."""
+        if not parse_state(state).is_stale:
+            self._outbox.save(state)
 
     def _producer(self, state: str, save: Callable[[str], object]) -> Producer:
         settings = self._settings
@@ -161,12 +167,15 @@ class Relay:
             sent = outbox.highest("outbox_sent")
             is_counted = is_restored or code == "conflict" and bool(old.instance) and new.last >= old.last
             stored = 0 if code == "other_ledger" else old.durable + new.last - old.last if is_counted else sent
-            before = new._replace(durable=old.durable, last=old.last, session_epoch=0, cursor=new.cursor if is_restored else old.cursor)
+            if is_restored and stored > 0 and old.durable != old.last:
+                stored = self._confirm(owner, stored)
+            before = new._replace(durable=old.durable, last=old.last, session_epoch=0, cursor=(new if is_restored else old).cursor)
             if stored < sent:
                 self._rewind(new._replace(durable=max(stored, 0)), sent - stored)
             elif searches:
-                found = self._search(owner, before._replace(session_epoch=0 if is_restored else old.session_epoch),
-                                     stored - sent if is_counted else None)
+                found, _ = self._search(owner, before._replace(session_epoch=0 if is_restored else old.session_epoch),
+                                        islice(outbox.unrelayed(), stored - sent if is_counted else None))
+                self._settings.warn(f"the ring already has {plural(len(found), 'row')} of the outbox; sending the others")
                 stored = max(stored, sent + len(found))
                 outbox.skip(str(new._replace(durable=stored)), stored, found)
             elif is_counted:
@@ -175,6 +184,11 @@ class Relay:
                 self._require_no_doubt(searches)
                 outbox.save(str(new._replace(durable=sent)), sent)
 
+    def _confirm(self, owner: Producer, stored: int) -> int:
+        """Lowers the count to what the log has, because the restore may have brought back a session with another offset."""
+        _, missing = self._search(owner, ProducerState(), self._outbox.kept(stored))
+        return missing.number - 1 if missing and missing.number else stored
+
     def _require_no_doubt(self, searches: bool) -> None:
         if not searches and self._outbox.has_rows():
             raise InDoubt("the ring no longer knows how many rows it has from this database")
@@ -182,24 +196,25 @@ class Relay:
     def _rewind(self, state: ProducerState, lost: int) -> None:
         kept = self._outbox.rewind(str(state), state.durable)
         self.missing += lost - kept
-        gone = f". The other {plural(lost - kept, 'message')} cannot be sent again, because outbox_sent lacks them" if kept < lost else ""
-        self._settings.warn(f"the ring has lost {plural(lost, 'message')}, as after its restore; sending {plural(kept, 'row')} again{gone}")
+        text = f"the ring has lost {plural(lost, 'message')}, as after its restore; sending {plural(kept, 'row')} again"
+        if kept < lost:
+            text += f". The other {plural(lost - kept, 'message')} cannot be sent again, because outbox_sent lacks them"
+        self._settings.warn(text)
 
-    def _search(self, owner: Producer, state: ProducerState, most: int | None) -> list[int]:
-        """Returns the ids of the first unrelayed rows, as far as the log has them in this order after `state`."""
+    def _search(self, owner: Producer, state: ProducerState, rows: Iterable[Row]) -> tuple[list[int], Row | None]:
+        """Returns the ids of the rows that the log has in this order after `state`, and the first other row, without its body."""
         search = owner._search_after(state)
-        ids: list[int] = []
+        asked: list[Row] = []
         try:
-            for row in self._outbox.unrelayed():
-                if search.differs or len(ids) == most:
+            for row in rows:
+                if search.differs:
                     break
                 message = packed(row.body, 0)
                 search.add(message if owner._fits(len(message) - MESSAGE_OVERHEAD) else packed(self._reject(row), 0))
-                ids.append(row.id)
+                asked.append(row._replace(body=""))
                 if search.is_full:
                     search.run(self._settings.timeout)
             search.run(self._settings.timeout)
         finally:
             search.close()
-        self._settings.warn(f"the ring already has {plural(search.passed, 'row')} of the outbox; sending the others")
-        return ids[:search.passed]
+        return [row.id for row in asked[:search.passed]], asked[search.passed] if search.differs else None

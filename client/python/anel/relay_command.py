@@ -20,7 +20,8 @@ from .relay import POLL_INTERVAL, InDoubt, Relay, Settings
 EXIT_FAILED, EXIT_USAGE, EXIT_DECIDE, EXIT_INTERRUPTED = 1, 2, 3, 130
 DESCRIPTION = """Moves the rows of the table `outbox` to a ring, each exactly once. It creates its tables if they are missing.
 Your application only runs: INSERT INTO outbox (body) VALUES (...)"""
-FOOTER = """Relayed rows stay in outbox_sent, and are sent again if a restore of the ring loses them. A second relay waits as a standby.
+FOOTER = """Relayed rows stay in outbox_sent, and are sent again if a restore of the ring loses them.
+A second relay waits as a standby.
 Exit codes: 0 success, 1 the database or the ring failed, 2 usage error, 3 run the command that it names, or messages are lost.
 
 Examples:
@@ -76,6 +77,8 @@ def parse(words: list[str]) -> argparse.Namespace:
 
 
 def command_after_restore(flags: argparse.Namespace) -> str:
+    if (flags.key or "").startswith("/run/credentials/anel-relay@"):  # only the unit has that file, and the right user
+        return f"the unit, with --after-restore among the OPTIONS of /etc/anel-relay/{flags.id}.env. Remove that afterwards"
     has_password = outbox.is_postgresql(flags.database) and re.search(r"://[^/]*:[^/]*@|password=", flags.database)
     key = ["--key", flags.key] if flags.key else []
     return shlex.join(["anel-relay", flags.nodes, "DATABASE" if has_password else flags.database, f"--id={flags.id}", *key,
@@ -99,7 +102,8 @@ def take_lock(table: outbox.Outbox, flags: argparse.Namespace) -> bool:
 
 
 def relay(flags: argparse.Namespace) -> int:
-    settings = Settings(flags.nodes, flags.id, flags.key, flags.keep_days * 86_400, flags.timeout if flags.once else None, flags.once, say)
+    timeout = flags.timeout if flags.once else None
+    settings = Settings(flags.nodes, flags.id, flags.key, flags.keep_days * 86_400, timeout, flags.once, say)
     with outbox.connect(flags.database) as table:
         if created := table.create_tables():
             say(f"created {', '.join(created)}")

@@ -47,7 +47,7 @@ def ring(nodes: int = 1, **settings: object) -> Iterator[Ring]:
     for program in "aneld", "anel":
         if not shutil.which(program):
             raise RuntimeError(f"{program} is not on the PATH; the Python package does not contain it, so install Anel's programs")
-    flags = [f"--{name.replace('_', '-')}={value}" for name, value in settings.items()]
+    flags = [f"--{name.replace('_', '-')}={value}" for name, value in {"log": "error", **settings}.items()]
     for _ in range(START_ATTEMPTS):
         with ExitStack() as cleanup:
             top = Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="anel-")))
@@ -71,7 +71,7 @@ def _start(top: Path, count: int, flags: list[str], cleanup: ExitStack) -> Ring:
     processes = []
     with open(top / "log", "wb") as log:
         for port, feed in zip(ports[:count], ports[count:]):
-            command = ["aneld", f"--data={folder}", f"--port={port}", f"--feed-port={feed}", f"--nodes-expected={count}", "--log=error"]
+            command = ["aneld", f"--data={folder}", f"--port={port}", f"--feed-port={feed}", f"--nodes-expected={count}"]
             processes.append(cleanup.enter_context(
                 subprocess.Popen([*command, *flags], env=_environment(), stdin=subprocess.DEVNULL, stdout=log, stderr=log)))
             cleanup.callback(processes[-1].kill)

@@ -17,8 +17,8 @@ import unittest
 
 from tests.docs.recipes_test import Recipe
 from tests.docs.shipping_test import WithPostgreSQL, fetch_postgresql
-from tests.support.harness import REPOSITORY, TIMEOUT, enter_namespaces, skip_file, wait_until
-from tests.support.ring import end_session
+from tests.support.harness import BINARIES, REPOSITORY, TIMEOUT, enter_namespaces, skip_file, wait_until
+from tests.support.ring import Ring, end_session
 
 TOO_LARGE = "é" * 3000  # exceeds the limit in bytes, but not in characters
 RELAY = ("-m", "anel.relay_command")
@@ -249,6 +249,32 @@ class Outbox:
         self.insert()
         self.follow_the_hint(self.once(code=3))
 
+    def test_a_ring_that_is_restored_to_an_earlier_session_gets_the_lost_rows(self):
+        self.once()
+        self.insert(5)
+        self.once()
+        self.back_up_ring()
+        end_session(self.ring, "orders")
+        self.once()
+        self.insert()
+        self.once()
+        self.restore_ring()
+        self.assertIn("sending 4 rows again", self.once())
+
+    def test_rows_that_the_command_has_found_are_not_doubled_by_a_restore_of_the_ring(self):
+        self.once()
+        self.insert()
+        self.back_up_database()
+        self.once()
+        self.back_up_ring()
+        self.insert()
+        self.once()
+        self.restore_database()
+        self.once("--after-restore")
+        self.restore_ring()
+        self.assertIn("4 messages cannot be sent again", self.once(code=3))
+        self.assertEqual(self.stored(), self.expected[:4])
+
     def kill_nodes_and_fail_over_to_a_second_relay(self):
         relay = self.relay()
         for node in self.ring.nodes:
@@ -297,6 +323,18 @@ class SQLite(Outbox, Recipe):
         self.db.executemany("INSERT INTO outbox (body) VALUES (CAST(? AS TEXT))", zip(bodies))
         self.expected = ["before", r"Jos\xe9", "after"]
         self.once()
+
+    def test_the_command_doubles_no_row_after_an_erased_one(self):
+        self.ring = self.enterContext(Ring(BINARIES, 1, settings=self.settings | {"ANEL_FORMAT": "jsonl"}))
+        self.stored = lambda: self.ring.anel("read", self.ring.data, "--raw", "--exclude", "anel_erased").stdout.splitlines()
+        self.once()
+        self.insert()
+        self.back_up_database()
+        self.once()
+        self.ring.anel("erase", self.ring.data, "--sequence", 2, "--reason", "test", "--yes").check_returncode()
+        self.restore_database()
+        del self.expected[1]
+        self.once("--after-restore")
 
     def test_a_mistake_gets_one_line(self):
         (self.folder / "notes.txt").write_text("not a database\n" * 100)
