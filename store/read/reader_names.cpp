@@ -121,6 +121,8 @@ Result<void> make_reader(const Folders& folders, const ReaderName& reader) {
     std::memcpy(page.data() + key_offset, reader.key.data(), std::min(reader.key.size(), key_bytes));
     std::memcpy(page.data() + round_counter * sizeof(Round), &reader.round.value, sizeof(Round));
     std::memcpy(page.data() + backup_offset, reader.backup.data(), std::min(reader.backup.size(), backup_bytes));
+    std::memcpy(page.data() + generation_counter * sizeof reader.generation, &reader.generation,
+                sizeof reader.generation);
     ANEL_TRY(file.append({page}));
     ANEL_TRY(file.publish(reader.name));
     return {};

@@ -41,7 +41,7 @@ struct ReaderName {
     std::string key;               ///< the name of the key that created this reader, if any
     std::string backup{};          ///< in a hold, the path of the backup
     Round round{};                 ///< in a hold, the backup's last round
-    std::uint64_t generation = 0;  ///< see CommitCursor; copies of the file start at 0
+    std::uint64_t generation = 0;  ///< see CommitCursor
 
     [[nodiscard]] bool is_hold() const { return !backup.empty(); }
     /// Whether this reader still needs something from before the given output file.

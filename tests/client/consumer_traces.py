@@ -72,7 +72,8 @@ class Player:
                     assert "another reader has taken over" in str(error), error
                     return f"{error.code} {error.resume}"
             case "second", last:
-                self.anel("read", self.ring.data, "--reader", one.name, "--sequence", f"1..{last}" if int(last) else "1..", "--count", last)
+                self.anel("read", self.ring.data, "--reader", one.name, "--sequence", f"1..{last}" if int(last) else "1..",
+                          "--count", last)
                 return str(self.position(one.name))
             case ["backlog?"]:
                 return self.anel("read", self.ring.feed(0), "--reader", one.name, "-c").strip()

@@ -64,7 +64,7 @@ class Starts(unittest.TestCase):
 
     def test_a_command_reports_a_takeover_when_it_is_stopped_and_when_it_goes_on(self):
         for stops in True, False:
-            command = [f"{BINARIES}/anel", "watch", self.ring.feed(0), "--reader", f"sink-{stops}", "--raw"]
+            command = [f"{BINARIES}/anel", "watch", self.ring.feed(0), "--reader", f"sink-{stops}", "--raw", "--exec", "cat"]
             with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as first:
                 first.stdout.readline()
                 self.ring.anel("read", self.ring.data, "--reader", f"sink-{stops}").check_returncode()
@@ -74,7 +74,7 @@ class Starts(unittest.TestCase):
 
     def test_a_late_commit_of_the_previous_process_moves_nothing_and_stops_nobody(self):
         with zmq.Context() as context, context.socket(zmq.REQ) as previous:
-            previous.connect(f"tcp://{self.ring.feed(0)}")
+            previous.connect(self.ring.feed(0))
 
             def commit(sequence):
                 previous.send(msgpack.packb([1, "commit", "Reader", f":{sequence}:", 1, 0, 7]))

@@ -35,7 +35,7 @@ class Name(Asker):
         self.done: Cursor | None = None  # the position after the last processed message
         self.told: Cursor | None = None  # the last value of `done` that a node confirmed
         self.requests = 0  # how many were sent
-        self.answered = 0  # the number of the last one that a node has answered
+        self.last_answered = 0  # the number of the last one that a node has answered
         self.takeover: Unreadable | None = None  # set once another reader has taken the name over
         self._generation = 0  # 0 until a node has named the name's own
         self._name = name
@@ -69,7 +69,7 @@ class Name(Asker):
                 else:
                     self._check_owner(found, more[0] if more and isinstance(more[0], int) else None)
                     self._take_committed(found)
-                    self.answered = self.requests
+                    self.last_answered = self.requests
                 return True
         raise ValueError("the response does not match the request")
 

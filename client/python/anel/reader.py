@@ -253,7 +253,7 @@ class ReaderShell:
         until, earlier = math.inf if timeout is None else monotonic() + timeout, name.requests
         while True:
             wait = self._cycle(self._naming)
-            if name.told == name.done and name.answered > earlier:
+            if name.told == name.done and name.last_answered > earlier:
                 self._finished_at = name.done
                 break
             if monotonic() >= until:

@@ -20,7 +20,7 @@ empty live replica restored backup moved unfinished partial mirror excerpt earli
 2     0*   0*      0*       1      0!*   1!         1!      2      1       1       | read data --reader newcomer
 2     0    0       0        0      0!    0!         1!      2      2       2       | verify data
 2     0    0       0        0      0!    0!         0!      2      2       1       | export data exported
-2     0    0       0        1      0!    1!         1!      2      1       1       | sign data
+2     0*   0*      0*       1      0!*   1!         1!      2      1       1       | sign data
 2     0    0       0        0      0!    0!         0!      2      0       1       | prove 2 data --heads heads --timeout 0.01
 2     0    0       0        0      0!    0!         0!      2      2       1       | key list data
 0*    0*   2       2        2      2!    2!         2!      2      2       1       | key new carol data --out carol.key

@@ -194,7 +194,7 @@ class Heads(SigningTest):
             self.run_ok("reader", "remove", "signer", ring.data)
             ring.write(numbered(last + 1, last + 1))
             self.assertTrue(select.select([signer.stderr], [], [], TIMEOUT)[0])
-            self.assertIn(b"was removed; signing continues", signer.stderr.readline())
+            self.assertIn(b"taken it over; signing continues", signer.stderr.readline())
             last += 2
             ring.write(numbered(last, last))
             wait_until(lambda last=last: self.signed() == last, "the signer goes on")
