@@ -20,7 +20,7 @@ anel verify --proof 1.tlog-proof --public-key signing.key.pub
 class Audit(unittest.TestCase):
     def test_the_commands_work_and_print_what_the_page_shows(self):
         since = re.search(r"^```sh\n(.*?)^```", PAGE.split("## Detect a fork")[1], re.MULTILINE | re.DOTALL)[1]
-        ring, folder = throw_away_ring(self)
+        ring, folder = throw_away_ring(self, format="classic")
         environment = {"PATH": os.environ["PATH"], "ANEL_NODES": ring.nodes}
         commands = FIRST_HEAD + "cp heads/checkpoint held; anel send later\n" + FIRST_HEAD.splitlines()[1] + "\n" + since
         printed = subprocess.check_output(["sh", "-ec", "anel send 'pay 100 to Ana' more\n" + commands], cwd=folder,

@@ -51,7 +51,7 @@ class Reading(unittest.TestCase):
         self.assertIn(forward.split("--reader")[1], self.shell("anel watch --help"))
 
     def test_the_json_row_and_the_error_match_the_reference_page(self):
-        self.start()
+        self.start(format="classic")
         self.shell("anel send 'hello, ring'; anel rotate; anel send two; anel rotate")
         self.shell("anel send three four; anel rotate")
         shown, printed = json.loads(blocks(REFERENCE, "json")[0]), json.loads(self.shell("anel read --sequence 1 --json"))
@@ -61,7 +61,7 @@ class Reading(unittest.TestCase):
         self.assertEqual(self.shell("anel read --raw", code=1), "hello, ring\ntwo\n" + error)
 
     def test_the_example_reader_in_the_protocol_starts_at_the_oldest_file(self):
-        self.start()
+        self.start(format="classic")
         self.shell("anel send removed; anel rotate; anel send one two; rm shared_data/output.000001.txt")
         wait_until(lambda: self.shell("anel prune >/dev/null 2>&1; anel read --raw 2>&1; true") == "one\ntwo\n", "the file is given up")
         protocol = (REPOSITORY / "docs" / "reference" / "protocol.md").read_text(encoding="utf-8")

@@ -113,7 +113,7 @@ class TypedValues(ReadingTest):
                 self.run_ok(*words, "--timeout", time)
         for command in ["doctor"], ["erase", "--sequence", 1], ["prove", 1]:
             for time, is_valid in (".5", True), ("1e9", True), ("nan", False), ("1e", False), (".", False):
-                self.assertEqual(b"invalid --timeout" not in run(*command, ring.data, "--timeout", time).stderr, is_valid, (command, time))
+                self.assertEqual("invalid --timeout" not in run(*command, ring.data, "--timeout", time)[2], is_valid, (command, time))
 
     def test_until_includes_the_time_that_short_prints(self):
         ring = self.filled(0)

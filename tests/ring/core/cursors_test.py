@@ -34,12 +34,6 @@ class Cursors(unittest.TestCase):
     def restart_at_acked(self):
         self.assertEqual(self.send(options=("--restart-at", "acked")), 0)
 
-    def is_told_of_a_loss(self, line, words):
-        self.assertEqual(self.send(line), 3, self.said)
-        self.assertRegex(self.said, f"^anel send: lost: .*{words}")
-        self.restart_at_acked()
-        self.assertEqual(self.send(), 0, self.said)
-
     def backup(self, name):
         self.run_ok("backup", self.ring.data, os.path.join(self.ring.folder, name))
 
@@ -73,9 +67,10 @@ class Cursors(unittest.TestCase):
         self.assertEqual(self.send("gone"), 0)
         put_back()
         self.run_ok("send", "other", "other")
-        self.is_told_of_a_loss("new 1", "with sequence 2 is no longer")
+        self.assertEqual(self.send("new 1"), 0)
+        self.assertIn("sending the lost lines again", self.said)
         self.assertEqual(self.send("new 2"), 0)
-        self.assertEqual(self.ring.output().messages, [b"kept", b"other", b"other", b"new 1", b"new 2"])
+        self.assertEqual(self.ring.output().messages, [b"kept", b"other", b"other", b"gone", b"new 1", b"new 2"])
 
     def test_a_producer_accepts_repeated_restores_of_one_backup(self):
         self.assertEqual(self.send("1"), 0)
@@ -88,10 +83,11 @@ class Cursors(unittest.TestCase):
         self.run_ok("send", "other", "other", "other")
         self.backup("wednesday")
         self.restore("wednesday")
-        self.is_told_of_a_loss("6", "after sequence 2, .*[(]sequences 3 to 4[)] ")
+        self.assertEqual(self.send("5"), 0)
+        self.assertIn("restored without the last 2 messages", self.said)
         self.restore("monday")
-        self.is_told_of_a_loss("last", "sequence 6 is no longer")
-        self.assertEqual(self.ring.output().messages, [b"1", b"last"])
+        self.assertEqual(self.send("last"), 0)
+        self.assertEqual(self.ring.output().messages, [b"1", b"2", b"gone 3", b"gone 4", b"5", b"last"])
 
     def test_a_producer_refuses_a_data_folder_that_a_restore_has_replaced(self):
         def stays_away_from(old):

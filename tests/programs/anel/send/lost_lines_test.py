@@ -55,7 +55,7 @@ class Resume(WithBackup):
     def test_pieces_line_ends_and_an_unfinished_line_come_back_as_they_were(self):
         self.setUp(ANEL_MESSAGE_BYTES="1024")
         self.back_up()
-        self.log.write_bytes(b"\xef\xbb\xbfone\r\n" + b"x" * 5000 + b"\n\n" + b"many\n" * 1_200_000 + b"y" * 3000)
+        self.log.write_bytes(b"\xef\xbb\xbfone\r\n" + b"x" * 5000 + b"\n\n" + (b"many " * 100 + b"\n") * 12_000 + b"y" * 3000)
         self.send("--finished")
         self.expected = self.ring.output().messages
         self.restore()
@@ -85,7 +85,8 @@ class Resume(WithBackup):
         self.restore()
         self.log.write_bytes(self.log.read_bytes().replace(b"line 4", b"line X"))
         for _ in range(2):
-            self.assertRegex(self.send(code=3), "lost: .*no longer has the lost lines\nwhat to do: [^;]*--restart-at 3 sends the 2 lost ")
+            self.assertRegex(self.send(code=3),
+                             "lost: .*no longer has the lost lines\nwhat to do: [^;]*--restart-at 3 sends the 2 lost ")
             self.assert_all()
         self.send("--restart-at", "3")
         self.send()
