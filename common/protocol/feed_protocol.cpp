@@ -33,21 +33,23 @@ Result<std::vector<std::string>> read_patterns(FieldReader& reader, std::string_
     return patterns;
 }
 
-Result<FieldConditions> read_conditions(FieldReader& reader) {
+Result<void> read_conditions(FieldReader& reader, FilterOptions& filter) {
     const auto wrong = [&] {
-        return reader.wrong("where",
-                            std::format("an array of up to {} [field, value] pairs", limits::filter_patterns_max));
+        return reader.wrong("where", std::format("an array of up to {} [field, value] or [field, value, operator]",
+                                                 limits::filter_patterns_max));
     };
     const auto count = reader.array(0, limits::filter_patterns_max);
     if (!count) return wrong();
-    FieldConditions conditions;
     for (auto left = *count; left > 0; --left) {
-        const auto field = reader.array(2, 2) ? reader.text() : std::nullopt;
+        const auto parts = reader.array(2, 3);
+        const auto field = parts ? reader.text() : std::nullopt;
         const auto value = field ? reader.text() : std::nullopt;
-        if (!value) return wrong();
-        conditions[std::string{*field}].emplace(*value);
+        const auto relation = parts == 3U ? reader.text().and_then(relation_named) : Relation::equal;
+        if (!value || !relation) return wrong();
+        if (parts == 2U) ANEL_TRY(check_event_field(*field));
+        ANEL_TRY(add_condition(filter, {std::string{*field}, *relation, std::string{*value}}));
     }
-    return conditions;
+    return {};
 }
 
 Bytes encode_search(const FeedSearch& search) {
@@ -56,16 +58,21 @@ Bytes encode_search(const FeedSearch& search) {
     for (const auto& [field, values] : filter.conditions) {
         for (const auto& value : values) pairs.push_back({{field}, {value}});
     }
-    return message(feed_protocol_version, "search", to_text(search.cursor), search.last, as_binaries(filter.texts),
-                   as_binaries(filter.excluded_texts), as_binaries(filter.clients),
-                   as_binaries(filter.excluded_clients), std::uint64_t{filter.ignores_case},
-                   std::uint64_t{filter.whole_words}, std::uint64_t{filter.unicode_words},
-                   std::uint64_t{search.follows}, std::uint64_t{search.wants_rows}, pairs);
+    for (const auto& [field, relation, value] : filter.comparisons)
+        pairs.push_back({{field}, {value}, {operator_of(relation)}});
+    const auto with = [&](const auto&... zone) {
+        return message(feed_protocol_version, "search", to_text(search.cursor), search.last, as_binaries(filter.texts),
+                       as_binaries(filter.excluded_texts), as_binaries(filter.clients),
+                       as_binaries(filter.excluded_clients), std::uint64_t{filter.ignores_case},
+                       std::uint64_t{filter.whole_words}, std::uint64_t{filter.unicode_words},
+                       std::uint64_t{search.follows}, std::uint64_t{search.wants_rows}, pairs, zone...);
+    };
+    return filter.zone.is_utc() ? with() : with(filter.zone.text());
 }
 
 /// Reads and validates the fields that follow the cursor.
 /// Fails with `malformed`.
-/// @param fields  9, 11 with `follow` and `rows`, or 12 with `where`
+/// @param fields  9, 11 with `follow` and `rows`, 12 with `where`, or 13 with `zone`
 Result<FeedSearch> read_search(FieldReader& reader, const Cursor& cursor, std::size_t fields) {
     const auto last = reader.number();
     if (!last) return reader.wrong("last", "a sequence number");
@@ -82,7 +89,9 @@ Result<FeedSearch> read_search(FieldReader& reader, const Cursor& cursor, std::s
         if (!read_field(reader, search.follows)) return reader.wrong("follow", "0 or 1");
         if (!read_field(reader, search.wants_rows)) return reader.wrong("rows", "0 or 1");
     }
-    if (fields == 12) filter.conditions = ANEL_TRY(read_conditions(reader));
+    if (fields >= 12) ANEL_TRY(read_conditions(reader, filter));
+    if (fields == 13 && !set_field(filter.zone, reader.text().and_then(TimeZone::parse)))
+        return reader.wrong("zone", "an offset, followed by rising times with their offsets");
     ANEL_TRY(check_filter_limits(filter));
     return search;
 }
@@ -296,10 +305,10 @@ Result<FeedRequest> decode_feed_request(BytesView frame) {
         return bad_frame(feed_port_error_text);
     if (kind != "find" && kind != "fetch" && kind != "read" && kind != "search" && kind != "commit")
         return bad_frame("unknown request kind; the feed accepts find, fetch, read, search and commit");
-    if (kind == "search" && fields != 9 && fields != 11 && fields != 12) {
+    if (kind == "search" && fields != 9 && (fields < 11 || fields > 13)) {
         return bad_frame(std::format(
-            "search must have 9, 11 or 12 fields (cursor, last, grep, exclude, client, exclude_client, ignore_case, "
-            "whole_words, unicode_words, follow, rows, where), but has {}",
+            "search must have 9 or 11 to 13 fields (cursor, last, grep, exclude, client, exclude_client, ignore_case, "
+            "whole_words, unicode_words, follow, rows, where, zone), but has {}",
             fields));
     }
     if (kind == "fetch" && fields != 2 && fields != 3) {
@@ -370,6 +379,8 @@ Result<void> check_filter_limits(const FilterOptions& filter) {
         patterns += values.size();
         for (const auto& value : values) bytes += field.size() + value.size();
     }
+    patterns += filter.comparisons.size();
+    for (const auto& comparison : filter.comparisons) bytes += comparison.field.size() + comparison.value.size();
     if (patterns > limits::filter_patterns_max)
         return refuse(std::format("{} patterns; the limit is {}", patterns, limits::filter_patterns_max));
     if (bytes > limits::filter_bytes_max)

@@ -8,11 +8,22 @@
 
 #include "common/reading/cursor.hpp"
 #include "common/reading/round_text.hpp"
+#include "common/text/time_zone.hpp"
 
 namespace anel {
 
 /// For each field, the values of which a JSON event must have one.
 using FieldConditions = std::map<std::string, std::set<std::string, std::less<>>>;
+
+enum class Relation { equal, differs, less, at_most, greater, at_least };
+
+/// A condition other than an equality of an event's field.
+struct FieldComparison {
+    std::string field;
+    Relation relation = Relation::equal;
+    std::string value;
+    friend auto operator<=>(const FieldComparison&, const FieldComparison&) = default;
+};
 
 struct FilterOptions {
     /// If not empty, the client id must match one of these shell patterns, in which `*` also matches `/`.
@@ -24,10 +35,19 @@ struct FilterOptions {
     bool ignores_case = false;   ///< applies only to the text patterns
     bool unicode_words = false;  ///< for `whole_words`: letters and digits outside ASCII are part of a word too
     FieldConditions conditions{};
+    std::set<FieldComparison> comparisons{};  ///< all must hold, but of the equalities of a field only one
+    TimeZone zone{};                          ///< for `@day` and `@hour`
 
     [[nodiscard]] bool names_clients() const { return !clients.empty() || !excluded_clients.empty(); }
     [[nodiscard]] bool passes_all() const {
-        return !names_clients() && texts.empty() && excluded_texts.empty() && conditions.empty();
+        return !names_clients() && texts.empty() && excluded_texts.empty() && conditions.empty() && comparisons.empty();
+    }
+    /// Returns the fields of the conditions and the comparisons, each once.
+    [[nodiscard]] std::vector<std::string> fields() const {
+        std::set<std::string> all;
+        for (const auto& [field, values] : conditions) all.insert(field);
+        for (const auto& comparison : comparisons) all.insert(comparison.field);
+        return {all.begin(), all.end()};
     }
     friend bool operator==(const FilterOptions&, const FilterOptions&) = default;
 };

@@ -42,6 +42,7 @@ public:
     };
     Sequence sequence;
     NodeId node;
+    WallTime wall_us = 0;  ///< of its round, or 0 if that is unknown
     std::optional<ClientFields> client;
     std::string_view text;            ///< the message's raw lines in the output
     bool is_base64 = false;           ///< true if the payload is base64-encoded rather than escaped
@@ -66,7 +67,9 @@ enum class Erased { skip, keep };
 class MessageParser {
 public:
     explicit MessageParser(const RoundText& round, Erased erased = Erased::skip)
-        : rest_{round.text}, next_{round.first}, left_{round.count}, erased_{erased} {}
+        : rest_{round.text}, next_{round.first}, left_{round.count}, erased_{erased} {
+        message_.wall_us = round.wall_us;
+    }
 
     /// Returns the next message, or nullptr if there are no more or the text is malformed.
     [[nodiscard]] const ParsedMessage* next();

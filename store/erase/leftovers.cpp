@@ -111,7 +111,7 @@ private:
         if (erased_.contains(message.sequence)) return true;
         if (selection_.sequences && !selection_.sequences->contains(message.sequence)) return false;
         const auto time = message.client->time;
-        if (time < since_ || (!until_.empty() && time > until_) || !filter_.has_client(message)) return false;
+        if (time < since_ || (!until_.empty() && time > until_) || !filter_.passes_envelope(message)) return false;
         const auto payload = message.payload().value_or("");
         const auto piece = parse_piece(payload);
         return piece ? is_hit(*piece) : filter_.passes_payload(payload);

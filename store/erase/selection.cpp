@@ -133,7 +133,7 @@ private:
         line.pieces.add(message.sequence);
         line.senders.emplace_back(message.client->client_id);
         line.has_wanted_piece = line.has_wanted_piece || (wanted_.contains(message.sequence) && is_in_period(round) &&
-                                                          filter_.has_client(message));
+                                                          filter_.passes_envelope(message));
         if (reads_payload_) {
             line.text += piece->text;
             joined_bytes_ += piece->text.size();
@@ -165,7 +165,7 @@ private:
     const ErasureSelection& selection_;
     const Progress& progress_;
     MessageFilter filter_{selection_.filter};
-    bool reads_payload_ = selection_.has_values() || !selection_.filter.excluded_texts.empty();
+    bool reads_payload_ = filter_.reads_payload();
     Bounds bounds_;
     SequenceSet wanted_;
     bool has_pieces_ = false;

@@ -74,11 +74,18 @@ MessageFilter::MessageFilter(FilterOptions options) : options_{std::move(options
         fields_.add(event_path_of(field));
         prefilter_.require_one_of(values);
     }
+    for (const auto& comparison : options_.comparisons) {
+        if (ring_field_named(comparison.field) || !fields_.empty()) continue;
+        const auto path = event_path_of(comparison.field);
+        const auto key = path.substr(path.rfind('.') + 1);
+        compared_keys_.emplace_back(key, FilterOptions{});
+        prefilter_.require(key, false);
+    }
 }
 
 bool MessageFilter::passes(const ParsedMessage& message) {
     const auto matches = [&](TextPattern& text) { return text.is_in(message); };
-    return has_client(message) && std::ranges::all_of(texts_, matches) && meets_conditions(message) &&
+    return passes_envelope(message) && std::ranges::all_of(texts_, matches) && meets_conditions(message) &&
            std::ranges::none_of(excluded_, matches);
 }
 
@@ -107,23 +114,25 @@ bool MessageFilter::has_values(std::string_view text) const {
 }
 
 bool MessageFilter::meets_conditions(const ParsedMessage& message) {
-    if (fields_.empty()) return true;
+    if (fields_.empty() && !comparer_.reads_payload()) return true;
     const auto payload = message.payload().value_or("");
     if (meets_conditions(payload)) return true;
-    if (passed_piece_.value == 0 && imitates_piece(payload) && !mentions_in(payload).empty())
+    const auto has_key = [&](const TextPattern& key) { return key.is_in(payload); };
+    if (passed_piece_.value == 0 && imitates_piece(payload) &&
+        (fields_.empty() ? std::ranges::all_of(compared_keys_, has_key) : !mentions_in(payload).empty()))
         passed_piece_ = message.sequence;
-    return accepts_mentions_ && !mentions_in(payload).empty();
+    return accepts_mentions_ && !mentions_in(payload).empty() && comparer_.passes_payload(payload);
 }
 
 bool MessageFilter::meets_conditions(std::string_view payload) {
-    if (fields_.empty()) return true;
-    fields_.read(payload);
+    if (!fields_.empty()) fields_.read(payload);
     std::size_t field = 0;
-    return std::ranges::all_of(options_.conditions, [&](const auto& condition) {
+    const auto is_met = [&](const auto& condition) {
         return std::ranges::any_of(fields_.values(field++), [&](const JsonValue& value) {
             return value.is_scalar() && condition.second.contains(value.text(value_));
         });
-    });
+    };
+    return std::ranges::all_of(options_.conditions, is_met) && comparer_.passes_payload(payload);
 }
 
 bool MessageFilter::has_client(const ParsedMessage& message) {

@@ -8,6 +8,7 @@
 
 #include "common/reading/matches.hpp"
 #include "common/text/text_scan.hpp"
+#include "store/search/field_comparer.hpp"
 #include "store/search/json_fields.hpp"
 #include "store/search/prefilter.hpp"
 #include "store/search/search_text.hpp"
@@ -46,8 +47,14 @@ public:
     [[nodiscard]] bool passes_all() const { return options_.passes_all(); }
     [[nodiscard]] const FilterOptions& options() const { return options_; }
     [[nodiscard]] bool passes(const ParsedMessage& message);
-    [[nodiscard]] bool has_client(const ParsedMessage& message);
-    /// Like passes(), but ignores the client ids.
+    /// Like passes(), but only for the client ids and the fields of the ring.
+    [[nodiscard]] bool passes_envelope(const ParsedMessage& message) {
+        return has_client(message) && comparer_.passes_envelope(message);
+    }
+    [[nodiscard]] bool reads_payload() const {
+        return !texts_.empty() || !excluded_.empty() || !fields_.empty() || comparer_.reads_payload();
+    }
+    /// Like passes(), but for all the rest.
     [[nodiscard]] bool passes_payload(std::string_view payload);
     /// Returns a value of each condition that the text has as a whole word, or nothing if one has no such value.
     [[nodiscard]] std::vector<std::string> mentions_in(std::string_view text) const;
@@ -65,6 +72,7 @@ public:
     [[nodiscard]] WordQuery query() const;
 
 private:
+    [[nodiscard]] bool has_client(const ParsedMessage& message);
     [[nodiscard]] bool meets_conditions(const ParsedMessage& message);
     [[nodiscard]] bool meets_conditions(std::string_view payload);
 
@@ -72,6 +80,8 @@ private:
     std::vector<TextPattern> texts_;
     std::vector<TextPattern> excluded_;
     JsonFields fields_;  ///< in the order of the conditions
+    FieldComparer comparer_{options_};
+    std::vector<TextPattern> compared_keys_;  ///< an event must contain them to meet the comparisons
     std::string value_;
     Prefilter prefilter_;
     std::optional<std::string> last_id_;  ///< cached, because consecutive messages usually share a client

@@ -36,7 +36,7 @@ ReadResult<void> check_applicable(const FilterOptions& filter, OutputFormat form
             ReadFault::malformed,
             "this node lacks the locale C.UTF-8, so it cannot match whole words or ignore case outside ASCII");
     }
-    return {};
+    return check_recorded(filter.fields(), format);
 }
 
 ReadResult<MatchList> FolderSearch::search(const Cursor& cursor, Sequence last, MessageFilter& filter,

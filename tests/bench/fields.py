@@ -35,12 +35,14 @@ def cpu_and_output(*command):
     return measure.children_cpu_seconds() - before, printed
 
 
-def against_duckdb(place, duckdb, ring, field, value=None):
+def against_duckdb(place, duckdb, ring, field, value=None, symbol="="):
     files = f"{ring.data}/output.0*"
     table = f"read_ndjson('{files}', columns={{json: 'STRUCT({field} VARCHAR)'}})"
-    query = (f"SELECT count(*) FROM {table} WHERE json.{field} = '{value}'" if value else
+    if symbol == ">":
+        table = f"read_ndjson('{files}', columns={{json: 'STRUCT(\"order\" STRUCT(cents BIGINT))'}})"
+    query = (f"SELECT count(*) FROM {table} WHERE json.{field} {symbol} '{value}'" if value else
              f"SELECT count(*) AS n FROM {table} GROUP BY json.{field} ORDER BY n DESC")
-    options = ["--where", f"{field}={value}", "-c"] if value else ["--count-by", field]
+    options = ["--where", f"{field}{symbol}{value}", "-c"] if value else ["--count-by", field]
     ours, found = cpu_and_output(place.program("anel"), "read", ring.data, *options)
     theirs, expected = cpu_and_output(duckdb, "-csv", "-noheader", "-c", query)
     if [line.split()[0] for line in found.splitlines() if line.split()[0].isdigit()] != expected.split():
@@ -75,7 +77,8 @@ def measured(place, turns):
                 events.rotate(place, ring)
         events.wait_for_indexes(packed, FILES)
         rare = json.loads(text.splitlines()[0])["actor"]
-        tasks = {"rare": ("actor", rare), "half": ("type", "view"), "count": ("type",)}
+        tasks = {"rare": ("actor", rare), "half": ("type", "view"), "count": ("type",),
+                 "number": ("order.cents", "80000", ">"), "text": ("type", "view", "!=")}
 
         def turn():
             return {f"{name} {kind}": against_duckdb(place, duckdb, ring, *task) for name, task in tasks.items()
@@ -91,5 +94,8 @@ def rows():
                                ("the same in archives", "rare archived", 0.05),
                                ("a value that half of the events have, in plain files", "half plain", 0.5),
                                ("the same in archives", "half archived", 0.5),
+                               ("a comparison of numbers in plain files", "number plain", 0.5),
+                               ("the same in archives", "number archived", 0.5),
+                               ("`!=` in plain files", "text plain", 0.5), ("the same in archives", "text archived", 0.5),
                                ("`--count-by` in plain files", "count plain", 0.4), ("the same in archives", "count archived", 0.4),
                                ("a report of 1,000 messages, against signing the log", "report", 3)), turns=5)]

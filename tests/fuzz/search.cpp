@@ -30,7 +30,7 @@ void run_filter(const FilterOptions& options) {
         filter.prefilter().start(text);
         require(!passes || filter.prefilter().next(text.data()) < text.data() + text.size(),
                 "the prefilter never hides a match");
-        require(passes || options.names_clients() || !options.excluded_texts.empty() || !options.conditions.empty(),
+        require(passes || options.names_clients() || !options.excluded_texts.empty() || !options.fields().empty(),
                 "a text is found in itself");
     }
 }
@@ -48,6 +48,10 @@ std::vector<Bytes> search_requests() {
     const Cursor cursor{{0x5d1c07a9}, {100}, 7};
     return {
         encode(FeedSearch{cursor, {200}, {.texts = {"josé", "10.0.0.7"}, .whole_words = true, .ignores_case = true}}),
+        encode(FeedSearch{cursor,
+                          {200},
+                          {.comparisons = {{"n", Relation::less, "-1.5e3"}, {"@hour", Relation::equal, "9"}},
+                           .zone = TimeZone::parse("3600 1000 7200").value()}}),
         encode(FeedSearch{cursor, {200}, {.conditions = {{"from", {"10.0.0.7", ""}}, {"user", {"José São"}}}}}),
         encode(FeedSearch{{}, {1}, {{"orders/*"}, {"[a-c]?"}, {R"("user":)"}, {"S"}, true, false, true}})};
 }

@@ -1,8 +1,10 @@
 """Awkward JSON events, and what their fields are according to Python's parser and docs/reference/fields.md."""
 
 import csv
+import decimal
 import io
 import json
+import operator
 import re
 
 from tests.support.harness import REPOSITORY
@@ -10,7 +12,8 @@ from tests.support.harness import REPOSITORY
 KEYS = ["a", "b", "a.b", "é", "@t", "q\"\\/", ""]
 STRINGS = ["u0012345", "u00123456", "42", "José", "null", "", " ", "a/b", "=1+1", "-5", "'x;'y\n=z", "<tag & more>", "\U0001f600",
            'say "hi"\\', "10.0.0.7", "x\0y", "lone\ud800half", "(none)", "'base64:", "line\r\nbreak\u2028"]
-LITERALS = ["42", "42.0", "-5", "1e999", "12345678901234567890123", "true", "null", "NaN", "-Infinity"]
+LITERALS = ["42", "42.0", "-5", "1e999", "12345678901234567890123", "true", "null", "NaN", "-Infinity",
+            "12345678901234567890124", "4.2e1", "-0.0", "0.00042E+5", "-1e-999"]
 PATHS = ["a", "b", "a.b", "b.a", "a.b.a", "é", "@@t", "q\"\\/"]
 
 _page = {}
@@ -78,6 +81,26 @@ def _walk(members, path):
 
 def scalars_of(payload, field):
     return {bytes_of(value) for value in values_of(payload, field) if isinstance(value, str)}
+
+
+ORDERS = {"<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge}
+
+
+def _number(text):
+    return decimal.Decimal(text) if re.fullmatch(r"[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?", text, re.ASCII) else None
+
+
+def compares(payload, field, symbol, operand):
+    def holds(relation, value):
+        if not isinstance(value, str) or isinstance(value, Literal) and value == "null" and symbol != "!=":
+            return False
+        if _number(operand) is None:
+            return relation(bytes_of(value), bytes_of(operand))
+        return _number(value) is not None and relation(_number(value), _number(operand))
+    values = values_of(payload, field)
+    if symbol == "!=":
+        return bool(values) and not any(holds(operator.eq, value) for value in values)
+    return any(holds(ORDERS[symbol], value) for value in values)
 
 
 def csv_rows(text):

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/print_error.hpp"
 #include "common/base/random_number.hpp"
 #include "common/files/data_folder/errors.hpp"
 #include "common/files/io/durable_file.hpp"
@@ -35,6 +36,7 @@
 #include "store/erase/leftovers.hpp"
 #include "store/erase/rewrite.hpp"
 #include "store/read/erased_text.hpp"
+#include "store/search/no_match.hpp"
 #include "store/signing/head_list.hpp"
 
 namespace anel::command {
@@ -43,8 +45,7 @@ namespace {
 struct EraseFlags {
     RotateOptions ring;
     std::vector<std::string> sequences;
-    std::optional<std::string> since;
-    std::optional<std::string> until;
+    PeriodFlags period;
     FilterFlags filter;
     std::string reason;
     std::vector<std::string> backups;
@@ -60,10 +61,11 @@ constexpr const char* out_of_reach =
     "messages, and the disk's free blocks.\n"
     "The hashes that stay can confirm a guess, so a password or another guessable secret must still be changed.\n";
 
-Result<void> check_is_fixed(const char* option, const std::optional<std::string>& time) {
+Result<void> check_is_fixed(const char* option, const std::optional<std::string>& time,
+                            decltype(parse_time) parse = parse_time) {
     constexpr WallTime year_us = WallTime{366} * 86'400 * 1'000'000;
     const WallTime now = moment_now().wall_us;
-    if (!time || parse_time(*time, now) == parse_time(*time, now + year_us)) return {};
+    if (!time || parse(*time, now) == parse(*time, now + year_us)) return {};
     return invalid_value(option, *time, "a time with its date, so that every run selects the same messages");
 }
 
@@ -74,11 +76,12 @@ Result<ErasureSelection> choose_selection(const EraseFlags& flags) {
         std::ranges::any_of(reason, is_control))
         return invalid_value("--reason", reason,
                              std::format("one line of text, with at most {} bytes", reason_bytes_max));
-    if (flags.sequences.empty() && !flags.since && !flags.until && !flags.filter.is_given())
+    if (flags.sequences.empty() && !flags.period.is_given() && !flags.filter.is_given())
         return failure(ErrorCode::bad_configuration, "nothing is selected; use --sequence, --where or another filter");
-    ANEL_TRY(check_is_fixed("--since", flags.since));
-    ANEL_TRY(check_is_fixed("--until", flags.until));
-    ErasureSelection selection{.period = ANEL_TRY(choose_period(flags.since, flags.until))};
+    ANEL_TRY(check_is_fixed("--since", flags.period.since));
+    ANEL_TRY(check_is_fixed("--until", flags.period.until));
+    ANEL_TRY(check_is_fixed("--during", flags.period.during, parse_period));
+    ErasureSelection selection{.period = ANEL_TRY(choose_period(flags.period))};
     selection.filter = ANEL_TRY(choose_filter(flags.filter));
     for (const auto& list : flags.sequences) {
         const auto named = SequenceSet::parse(list);
@@ -121,6 +124,7 @@ public:
         ANEL_TRY(erase_here());
         ANEL_TRY(erase_in_backups());
         ANEL_TRY(search_again());
+        explain_empty_selection();
         const int code = ANEL_TRY(name_what_stays());
         const auto& named = selection_.sequences;
         if (named && !selected_.records.empty() && named->without(selected_.records).empty())
@@ -152,6 +156,15 @@ private:
         // A named message is listed even without its text, so that a repair cannot bring it back.
         if (selection_.filter.passes_all() && selection_.period == Search{}) meant_ = named.without(selected_.records);
         return {};
+    }
+
+    void explain_empty_selection() {
+        if (erases_anything() || rotated_file_ != 0) return;
+        progress_.clear();
+        Sequence last = reader_.find(selection_.period).value_or(bounds_).last;
+        if (selection_.sequences) last = std::min(last, selection_.sequences->ranges().rbegin()->second);
+        const auto why = why_no_match(selection_.filter, {bounds_.oldest, last}, reader_);
+        if (!why.empty()) print_error("anel erase: {}\n", why);
     }
 
     /// Searches the backups that have not been searched yet. One that the operator has named must be usable.
@@ -273,6 +286,7 @@ private:
             std::print("would erase {} in {}\n", plural(backup.found.count(), "message"), printable_word(backup.path));
         for (const auto& mirror : mirrors_) std::print("would check {}\n", mirror.text());
         if (!space) problems_.push_back(space.error().text);
+        explain_empty_selection();
         ANEL_TRY(name_what_stays());
         return fail("erase", "nothing was changed. An erasure cannot be undone; to confirm it, add --yes",
                     exit_incomplete);
@@ -551,8 +565,11 @@ Command erase_command() {
                     [flags] { return run_erase(*flags); }};
     command.add("folder", &flags->ring.folder, "The data folder, whose ring must be running", "FOLDER").required = true;
     command.add("--sequence", &flags->sequences, "Select these messages; repeatable, or separated by commas", "N|N..M");
-    command.add("--since", &flags->since, "Select messages from this date or time on; it must not be relative", "TIME");
-    command.add("--until", &flags->until, "Select messages up to this date or time; it must not be relative", "TIME");
+    command.add("--since", &flags->period.since, "Select messages from this date or time on; it must not be relative",
+                "TIME");
+    command.add("--until", &flags->period.until, "Select messages up to this date or time; it must not be relative",
+                "TIME");
+    add_during_option(command, flags->period);
     add_filter_options(command, flags->filter);
     command.add("--reason", &flags->reason, "Why they are erased. It stays in the log, so leave the secret out", "TEXT")
         .required = true;

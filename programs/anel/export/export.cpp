@@ -33,6 +33,7 @@
 #include "store/read/erased_list.hpp"
 #include "store/read/folder_reader.hpp"
 #include "store/retention/change_gate.hpp"
+#include "store/search/no_match.hpp"
 #include "store/search/node_search.hpp"
 #include "store/search/search_text.hpp"
 
@@ -50,8 +51,10 @@ FilterWords words_of(const FilterOptions& filter) {
     };
     const auto folded = [&](const std::string& text) { return filter.ignores_case ? fold_case(text) : text; };
     for (const auto& [field, values] : filter.conditions) {
-        for (const auto& value : values) add("--where", std::format("{}={}", field, value));
+        for (const auto& value : values) add("--where", condition_text({field, Relation::equal, value}));
     }
+    for (const auto& comparison : filter.comparisons) add("--where", condition_text(comparison));
+    if (needs_zone(filter.fields())) words.insert("TZ=" + shell_word(local_zone_name()));
     for (const auto& client : filter.clients) add("--client", client);
     for (const auto& client : filter.excluded_clients) add("--exclude-client", client);
     for (const auto& text : filter.texts) add("--grep", folded(text));
@@ -125,6 +128,7 @@ private:
         is_new_target_ = exported == 0;
         if (!is_new_target_) ANEL_TRY(record_options());
         ANEL_TRY(commit_cursor());
+        std::uint64_t last_file = 0;
         for (std::uint64_t file = 1; file < manifest_.back().number && !(signalled() && flags_.follow); ++file) {
             if (target_.has(file)) continue;
             if (ANEL_TRY(may_skip(file))) continue;
@@ -143,8 +147,18 @@ private:
             if (flags_.json) print_json_line({{"file", name}, {"rows", rows}});
             else std::print("{}: {}\n", name, plural(rows, "row"));
             std::fflush(stdout);
+            last_file = file;
+            has_rows_or_hint_ = has_rows_or_hint_ || rows > 0;
         }
+        if (last_file > 0 && !has_rows_or_hint_) explain_empty_files(last_file);
         return {};
+    }
+
+    void explain_empty_files(std::uint64_t last_file) {
+        const auto why =
+            why_no_match(filter_.options(), {bounds_.oldest, manifest_.after(last_file).base_sequence}, reader_);
+        has_rows_or_hint_ = !why.empty();
+        if (!why.empty()) print_error("anel export: {}\n", why);
     }
 
     Result<void> record_options() {
@@ -320,6 +334,7 @@ private:
     bool is_new_target_ = false;
     bool has_name_ = false;
     bool has_warned_of_pieces_ = false;
+    bool has_rows_or_hint_ = false;
     ProgressLine progress_{"export"};
 };
 
@@ -366,7 +381,7 @@ int export_rows(const ExportFlags& flags) {
 }
 
 int run_export(ExportFlags flags) {
-    if (!flags.is_signed && !flags.heads && !flags.since && !flags.until && !flags.csv) return export_rows(flags);
+    if (!flags.is_signed && !flags.heads && !flags.period.is_given() && !flags.csv) return export_rows(flags);
     const auto heads = flags.heads ? *flags.heads : require_heads(flags.folder);
     if (!heads) return fail("export", heads.error());
     flags.heads = *heads;
@@ -396,8 +411,10 @@ Command export_command() {
         .excludes = of_rows;
     command.add("--heads", &flags->heads, std::format("The signed heads ({})", default_heads_help), "DIR").excludes =
         of_rows;
-    command.add("--since", &flags->since, "Begin the excerpt or report at this time", "TIME").excludes = of_rows;
-    command.add("--until", &flags->until, "End the excerpt or report with this time", "TIME").excludes = of_rows;
+    command.add("--since", &flags->period.since, "Begin the excerpt or report at this time", "TIME").excludes = of_rows;
+    command.add("--until", &flags->period.until, "End the excerpt or report with this time", "TIME").excludes = of_rows;
+    auto& during = add_during_option(command, flags->period);
+    during.excludes.insert(during.excludes.end(), of_rows.begin(), of_rows.end());
     add_filter_options(command, flags->filter);
     command
         .add("--csv", &flags->csv,
@@ -408,8 +425,8 @@ Command export_command() {
     command.footer =
         "Each rotated file (output.NNNNNN.txt, or its archive) becomes one file in TARGET, with the same rows as\n"
         "anel read --json. A file appears only once it is complete and durable. Existing files are never changed,\n"
-        "so TARGET records the filter and --parse-json, and refuses an export with others.\n"
-        "--heads, --since, --until and --csv imply --signed.\n"
+        "so TARGET records the filter, its time zone and --parse-json, and refuses an export with others.\n"
+        "--heads, --since, --until, --during and --csv imply --signed.\n"
         "With --signed, TARGET must be new or empty, and becomes an excerpt: whole files that anel verify, read and "
         "prove\n"
         "accept without the ledger. It contains no keys. This requires the jsonl format.\n"

@@ -165,7 +165,7 @@ int copy_and_audit(const ExcerptRequest& request) {
 }  // namespace
 
 int export_excerpt(const ExportFlags& flags) {
-    const auto period = choose_period(flags.since, flags.until);
+    const auto period = choose_period(flags.period);
     if (!period) return fail("export", period.error());
     if (const auto folder = DataFolder::open(flags.folder, Intent::read); !folder)
         return fail("export", folder.error());

@@ -20,6 +20,7 @@
 #include "programs/anel/support/this_machine.hpp"
 #include "programs/anel/support/time_text.hpp"
 #include "programs/anel/verify/report.hpp"
+#include "store/search/no_match.hpp"
 #include "store/signing/audit_paths.hpp"
 
 namespace anel::command {
@@ -34,11 +35,11 @@ struct ReportRequest {
 };
 
 Result<ReportRequest> choose_report(const ExportFlags& flags) {
-    const auto period = ANEL_TRY(choose_period(flags.since, flags.until));
+    const auto period = ANEL_TRY(choose_period(flags.period));
     auto filter = ANEL_TRY(choose_filter(flags.filter));
     auto columns = ANEL_TRY(parse_fields("--csv", flags.csv.value_or("@sequence,@time,@client")));
-    for (const auto& [field, values] : filter.conditions) {
-        if (!flags.csv) columns.push_back(field);
+    for (const auto& field : filter.fields()) {
+        if (!flags.csv && !std::ranges::contains(columns, field)) columns.push_back(field);
     }
     ANEL_TRY(DataFolder::open(flags.folder, Intent::read));
     print_notice("export", flags.folder);
@@ -49,11 +50,15 @@ Result<ReportRequest> choose_report(const ExportFlags& flags) {
 
 class ReportMaker {
 public:
-    explicit ReportMaker(const ReportRequest& request) : request_{request}, format_{request.columns} {}
+    explicit ReportMaker(const ReportRequest& request) : request_{request} {}
 
     ReadResult<void> make(const Folder& target) {
         const auto matches = ANEL_TRY(find_matches());
-        if (matches.empty()) return read_failure(ReadFault::removed, "no message matches, so there is no report");
+        if (matches.empty()) {
+            const auto why = why_no_match(request_.filter, {oldest_, last_}, *request_.log.source);
+            return read_failure(ReadFault::removed,
+                                "no message matches, so there is no report" + (why.empty() ? why : ": " + why));
+        }
         const auto heads =
             ANEL_TRY(await_head(*request_.log.source, *request_.flags.heads, matches.back(), head_timeout_s));
         rows_.emplace(ANEL_TRY(NewFile::create(target, {.kind = "rows", .name = report_rows_name})));
@@ -66,6 +71,9 @@ public:
             ANEL_TRY(prove(covered, *head, heads.list));
             rest = rest.subspan(covered.size());
         }
+        if (needs_zone(request_.columns))
+            ANEL_TRY(replace_file(target, report_zone_name,
+                                  std::format("{}\n{}\n", printable(local_zone_name()), zone_.text())));
         ANEL_TRY(proofs_->replace(report_proofs_name));
         ANEL_TRY(rows_->replace(report_rows_name));
         progress_.clear();
@@ -107,6 +115,7 @@ private:
         }
         first_ = tailer.cursor().sequence;
         last_ = bounds.last;
+        oldest_ = bounds.oldest;
         source.search_up_to(bounds.last, bounds, FilteredSource::Pass::final);
         std::vector<Sequence> matches;
         std::size_t bytes = 0;
@@ -175,11 +184,13 @@ private:
     }
 
     const ReportRequest& request_;
-    FieldRows format_;
+    TimeZone zone_ = needs_zone(request_.columns) ? TimeZone::local() : TimeZone{};
+    FieldRows format_{request_.columns, zone_};
     std::optional<NewFile> rows_;
     std::optional<NewFile> proofs_;
     Sequence first_;  ///< with `last_`, the range for which progress is shown
     Sequence last_;
+    Sequence oldest_;
     ProgressLine progress_{"export"};
 };
 

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "programs/anel/support/filter_flags.hpp"
+#include "programs/anel/support/time_text.hpp"
 #include "store/export/rows.hpp"
 
 namespace anel::command {
@@ -15,8 +16,7 @@ struct ExportFlags {
     std::string format = "jsonl";
     std::string reader;
     std::optional<std::string> heads;
-    std::optional<std::string> since;
-    std::optional<std::string> until;
+    PeriodFlags period;
     std::optional<std::string> csv;
     FilterFlags filter;
     bool is_signed = false;

@@ -42,9 +42,9 @@ void append_table_row(std::string& rows, const ValueCount& count) {
     rows += is_quoted ? "\"\n" : "\n";
 }
 
-}  // namespace
-
-std::string count_rows(const std::string& field, std::span<const ValueCount* const> counts, RowFormat format) {
+/// Returns false if the output is cut off.
+bool write_rows(const std::string& field, std::span<const ValueCount* const> counts, RowFormat format) {
+    constexpr std::size_t buffer_bytes = 64UZ * 1024;
     std::string rows;
     auto* append_row = append_json_row;
     if (format == RowFormat::csv) {
@@ -54,14 +54,34 @@ std::string count_rows(const std::string& field, std::span<const ValueCount* con
         rows = std::format("{:>10}  {:>13}  {}\n", "MESSAGES", "BYTES", printable(field));
         append_row = append_table_row;
     }
-    for (const auto* count : counts) append_row(rows, *count);
-    if (format == RowFormat::csv) escape_for_terminal(rows);
-    return rows;
+    const auto flush = [&] {
+        if (format == RowFormat::csv) escape_for_terminal(rows);
+        const bool is_written = write_out(rows);
+        rows.clear();
+        return is_written;
+    };
+    for (const auto* count : counts) {
+        append_row(rows, *count);
+        if (rows.size() >= buffer_bytes && !flush()) return false;
+    }
+    return flush();
 }
+
+bool is_larger(const ValueCount* left, const ValueCount* right) {
+    return std::tie(right->messages, right->bytes, left->value) < std::tie(left->messages, left->bytes, right->value);
+}
+
+/// For days and hours. The messages without a time come last.
+bool is_earlier(const ValueCount* left, const ValueCount* right) {
+    const auto key = [](const auto& value) { return std::pair{value ? value->size() : SIZE_MAX, value}; };
+    return key(left->value) < key(right->value);
+}
+
+}  // namespace
 
 ReadResult<void> FieldCounter::add(const Match& match) {
     const auto& message = match.message;
-    if (!fields_.read(match.round, message)) return std::unexpected{not_messages(match.round)};
+    if (!fields_.read(message)) return std::unexpected{not_messages(match.round)};
     bool has_value = false;
     const auto add_to = [&](ValueCount& count) {
         has_value = true;
@@ -100,11 +120,8 @@ ReadResult<void> FieldCounter::finish(const Cursor& examined, Sequence /*last*/)
     counts.reserve(counts_.size() + 1);
     for (const auto& [value, count] : counts_) counts.push_back(&count);
     if (without_value_.messages > 0) counts.push_back(&without_value_);
-    std::ranges::sort(counts, [](const ValueCount* left, const ValueCount* right) {
-        return std::tie(right->messages, right->bytes, left->value) <
-               std::tie(left->messages, left->bytes, right->value);
-    });
-    if (!write_out(count_rows(field_, counts, format_))) return output_cut_off();
+    std::ranges::sort(counts, needs_zone({&field_, 1}) ? is_earlier : is_larger);
+    if (!write_rows(field_, counts, format_)) return output_cut_off();
     return position_.advance(examined);
 }
 

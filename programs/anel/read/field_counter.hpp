@@ -26,10 +26,6 @@ struct ValueCount {
     bool is_string = false;   ///< in at least one of them
 };
 
-/// @param format  `json`, `csv`, or `text` for a table
-[[nodiscard]] std::string count_rows(const std::string& field, std::span<const ValueCount* const> counts,
-                                     RowFormat format);
-
 inline constexpr std::size_t counted_values_max = 2'000'000;
 inline constexpr std::size_t counted_bytes_max = 256 << 20;  ///< the size of all distinct values
 
@@ -39,9 +35,10 @@ inline constexpr std::size_t counted_bytes_max = 256 << 20;  ///< the size of al
 /// moves only once the rows have been printed.
 class FieldCounter final : public Sink {
 public:
+    /// @param format  `json`, `csv`, or `text` for a table
     /// @param position  must outlive this object
-    FieldCounter(const std::string& field, RowFormat format, SavedPosition& position)
-        : field_{field}, fields_{{&field, 1}}, format_{format}, position_{position} {}
+    FieldCounter(const std::string& field, TimeZone zone, RowFormat format, SavedPosition& position)
+        : field_{field}, fields_{{&field, 1}, std::move(zone)}, format_{format}, position_{position} {}
 
     /// Fails with `unreadable` beyond the limits above.
     ReadResult<void> add(const Match& match) override;

@@ -31,8 +31,7 @@ struct ReadFlags {
     std::vector<std::string> typed;
     std::vector<std::string> where;
     std::optional<std::string> sequence;
-    std::optional<std::string> since;
-    std::optional<std::string> until;
+    PeriodFlags period;
     std::optional<std::string> cursor;
     std::optional<std::string> cursor_file;
     std::optional<std::string> reader;
@@ -76,9 +75,10 @@ Result<void> choose_sequences(std::string_view text, Selection& selection) {
 
 Result<void> choose_messages(const ReadFlags& flags, ReadOptions& options) {
     auto& selection = options.selection;
-    selection.search = ANEL_TRY(choose_period(flags.since, flags.until));
+    selection.search = ANEL_TRY(choose_period(flags.period));
     selection.search.offset = flags.offset.value_or(0);
-    const bool is_relative = flags.since || flags.offset || options.last_messages || flags.from == "end";
+    const bool is_relative =
+        flags.period.since || flags.period.during || flags.offset || options.last_messages || flags.from == "end";
     const bool is_absolute = flags.from == "start" || flags.sequence;
     // A saved position begins at the oldest message, so that losing it repeats messages instead of skipping them.
     const bool has_start = is_relative || is_absolute || flags.cursor || flags.cursor_file || flags.reader;
@@ -117,6 +117,7 @@ Result<void> choose_fields(const ReadFlags& flags, ReadOptions& options) {
         if (columns.empty()) return misuse("--csv needs a list of fields, such as @time,type,order.id");
         options.fields = ANEL_TRY(parse_fields("--csv", columns));
     }
+    if (needs_zone(options.fields)) options.zone = TimeZone::local();
     return {};
 }
 
@@ -232,13 +233,14 @@ void add_output_options(Command& command, ReadFlags& flags) {
                                                  "--parse-json", "--show-cursor", "--exec", "--position"};
     command
         .add("--count-by", &flags.count_by,
-             "Print the number of messages and bytes for each value of this field, largest first: as a table, or with "
+             "Print the number of messages and bytes for each value of this field, largest first, but days and hours "
+             "in order: as a table, or with "
              "--json or --csv",
              "FIELD")
         .excludes = other_outputs;
     auto& csv = command.add("--csv", &flags.csv,
                             "Print these comma-separated fields as CSV: those of JSON events, and @sequence, @time, "
-                            "@day, @client and @sender. With --count-by, give none",
+                            "@day, @hour, @client and @sender. With --count-by, give none",
                             "[FIELDS]");
     csv.excludes = other_outputs;
     csv.excludes.emplace_back("--json");
@@ -293,10 +295,11 @@ Command reading_command(const char* name, const char* summary, bool follow) {
     command.typed = &flags->typed;
     add_where_option(command, flags->where);
     command.add("--sequence", &flags->sequence, "Select messages by sequence number", "N|N..M|N..");
-    command.add("--since", &flags->since,
+    command.add("--since", &flags->period.since,
                 std::format("Start at this time, by the ring's clock. Examples: {}", time_forms), "TIME");
-    command.add("--until", &flags->until,
+    command.add("--until", &flags->period.until,
                 "Stop after this minute or second, by the ring's clock; a date means midnight", "TIME");
+    add_during_option(command, flags->period);
     command.add("-n", &options.last_messages, "Start with the last N matching messages", "N");
     add_search_options(command, *flags);
     command.add("--offset", in_bytes(&flags->offset, 0, std::uint64_t{1} << 60U),
@@ -305,7 +308,7 @@ Command reading_command(const char* name, const char* summary, bool follow) {
                              std::format("Start at the oldest message, or after the newest (default: {})",
                                          follow ? "end; with --reader or --cursor-file, start" : "start"));
     from.one_of = {"start", "end"};
-    from.excludes = {"--sequence", "--since", "-n", "--offset"};
+    from.excludes = {"--sequence", "--since", "--during", "-n", "--offset"};
     command.add("--cursor", &flags->cursor, "Start after this cursor, overriding other options", "CURSOR");
     command
         .add("--cursor-file", &flags->cursor_file,
@@ -338,12 +341,13 @@ Command read_command() {
     command.synonyms = {"cat", "grep", "search", "log", "logs"};
     command.footer +=
         "Examples: one message; the last ten minutes from two nodes; new messages since the last run; a word with\n"
-        "its neighbors; one user's actions; who fills the disk\n"
+        "its neighbors; one user's actions; a month's large refunds; who fills the disk\n"
         "  anel read shared_data --sequence 42 --raw\n"
         "  anel read 127.0.0.1:7001..7002 --since -10m --json\n"
         "  anel read shared_data --cursor-file billing.cursor --raw\n"
         "  anel read shared_data --grep u0012345 -w -C 2 --short\n"
         "  anel read shared_data --where actor=u123 --since yesterday --csv @time,@client,type,order.id\n"
+        "  anel read shared_data --where type=refund --where 'cents>80000' --during 2026-12\n"
         "  anel read shared_data --count-by @sender";
     return command;
 }

@@ -42,6 +42,7 @@ struct ReadOptions {
     bool only_counts = false;         ///< print only the number of messages
     bool counts_values = false;       ///< print only the numbers for each value of a field
     std::vector<std::string> fields;  ///< that field, or else the columns of the format `csv`
+    TimeZone zone;                    ///< for `fields`
     bool show_cursor = false;
     bool position = false;  ///< print only the range of available messages
     std::optional<CursorFile> cursor_file;

@@ -21,7 +21,7 @@ MatchRows::MatchRows(const ReadOptions& options, const MessageFilter& filter)
     : options_{options}, format_{format_for(options)} {
     if (options.is_short)
         short_rows_.emplace(filter, options.context.has_value(), !options.forwards() && output_has_colors());
-    if (format_ == RowFormat::csv) field_rows_.emplace(options.fields);
+    if (format_ == RowFormat::csv) field_rows_.emplace(options.fields, options.zone);
 }
 
 std::string MatchRows::header() const {
@@ -38,7 +38,7 @@ ReadResult<void> MatchRows::append(std::string& rows, const Match& match) {
     if (std::exchange(ledger_, match.ledger) != match.ledger) writer_ = make_writer();
     const auto begin = rows.size();
     const bool is_decoded = short_rows_   ? short_rows_->append(rows, match.round, match.message)
-                            : field_rows_ ? field_rows_->append(rows, match.round, match.message)
+                            : field_rows_ ? field_rows_->append(rows, match.message)
                                           : writer_.append(rows, match.round, match.message);
     if (!is_decoded) return std::unexpected{not_messages(match.round)};
     if (field_rows_) escape_for_terminal(rows, begin);

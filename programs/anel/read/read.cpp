@@ -23,6 +23,7 @@
 #include "programs/shared/cli/console.hpp"
 #include "programs/shared/cli/print_json.hpp"
 #include "programs/shared/cli/shell_command.hpp"
+#include "store/search/no_match.hpp"
 
 namespace anel::command {
 namespace {
@@ -224,7 +225,7 @@ private:
     [[nodiscard]] std::unique_ptr<Sink> make_sink() {
         if (options_.only_counts) return std::make_unique<Counter>(quota_, position_);
         if (options_.counts_values)
-            return std::make_unique<FieldCounter>(options_.fields.front(), options_.format, position_);
+            return std::make_unique<FieldCounter>(options_.fields.front(), options_.zone, options_.format, position_);
         MatchRows format{options_, source_.filter()};
         if (options_.forwards())
             return std::make_unique<Forwarder>(options_.forward, std::move(format), position_, warner());
@@ -256,11 +257,13 @@ private:
                                 "filtering by client requires jsonl");
         }
         ANEL_TRY(check_recorded(options_.fields, format));
+        ANEL_TRY(check_recorded(options_.filter.fields(), format));
         ANEL_TRY(position_.resume(selection));
         const bool is_cut_off = ANEL_TRY(choose_start(options_, source_));
         Tailer tailer{source_, selection};
         ANEL_TRY(begin(tailer));
         const Bounds bounds = tailer.bounds();
+        const Sequence start = examined_->sequence;
         if (is_cut_off && selection.follow) report_removed(bounds.oldest);
         auto scanned = count_without_reading(bounds) ? ReadResult<void>{} : scan(tailer);
         if (!scanned && !(is_stop(scanned.error()) && selection.follow)) return scanned;
@@ -270,7 +273,14 @@ private:
         ANEL_TRY(sink_->finish(*examined_, awaits_context ? Sequence{UINT64_MAX} : bounds.end));
         if (is_cut_off && !selection.follow) report_removed(bounds.oldest);
         if (!selection.follow && !quota_.is_used_up() && needed > bounds.end) complain(out_of_range_text(bounds));
+        // A run that has found nothing new since the last one is no surprise.
+        if (!selection.follow && quota_.messages() == 0 && !quota_.is_used_up() && examined_->sequence > start)
+            explain_empty_answer({bounds.oldest, examined_->sequence});
         return scanned;
+    }
+
+    void explain_empty_answer(SequenceRange kept) {
+        if (const auto why = why_no_match(options_.filter, kept, *options_.source); !why.empty()) warn(why);
     }
 
     ReadResult<void> begin(Tailer& tailer) {

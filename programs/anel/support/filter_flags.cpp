@@ -13,9 +13,9 @@ void add_filter_options(Command& command, FilterFlags& flags) {
     auto& filter = flags.rest;
     command.add(
         "--where", &flags.conditions,
-        "Select JSON events in which this field, such as actor.id, has this value; repeatable. Every field must "
-        "match, with any one of its values",
-        "FIELD=VALUE");
+        "Select messages by a field, such as actor.id=u123, 'cents>500' or '@hour>=18', with =, !=, <, <=, > or >=; "
+        "repeatable. All must hold, but of several = for one field, any one",
+        "CONDITION");
     command.add("--client", &filter.clients,
                 "Select messages from this client id and those below it, or from the ids that match a shell pattern; "
                 "repeatable (jsonl format only)",
@@ -32,7 +32,8 @@ void add_filter_options(Command& command, FilterFlags& flags) {
 
 std::string passed_piece_text(Sequence piece) {
     return std::format(
-        "--where has passed over long lines that are stored in pieces and contain its value, as in sequence {}; find "
+        "--where has passed over long lines that are stored in pieces and contain its value or field, as in sequence "
+        "{}; find "
         "them with --grep",
         piece.value);
 }
@@ -52,11 +53,12 @@ Result<FilterOptions> choose_filter(const FilterFlags& flags) {
                        std::format("{} requires --grep or --exclude", filter.whole_words ? "-w" : "-i"));
     }
     for (const auto& condition : flags.conditions) {
-        if (const auto added = add_condition(filter.conditions, condition); !added) {
+        if (const auto added = add_condition(filter, condition); !added) {
             return failure(ErrorCode::bad_configuration,
                            std::format("invalid --where '{}': {}", condition, added.error().cause));
         }
     }
+    if (needs_zone(filter.fields())) filter.zone = TimeZone::local();
     filter.unicode_words = filter.whole_words && has_utf8_locale();
     return filter;
 }

@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "common/text/concat.hpp"
+#include "common/text/lines.hpp"
 #include "common/text/plural.hpp"
 #include "programs/anel/support/progress_line.hpp"
 #include "programs/anel/verify/report.hpp"
@@ -70,6 +72,7 @@ struct ProvenRows {
     std::uint64_t count = 0;
     Sequence first;
     signing::Proof last;
+    std::vector<std::string> offsets;  ///< those of `@day` and `@hour`, such as UTC-03:00
 };
 
 /// Checks a proof against the one before it.
@@ -80,9 +83,11 @@ Result<void> check_order(const signing::Proof& before, const signing::Proof& pro
     return {};
 }
 
-Result<ProvenRows> check_report(std::string_view proofs, RowsFile rows, const signing::PublicKey& key) {
+Result<ProvenRows> check_report(std::string_view proofs, RowsFile rows, const TimeZone& zone,
+                                const signing::PublicKey& key) {
     ProgressLine progress{"verify"};
-    FieldRows format{ANEL_TRY(rows.take_header())};
+    const auto columns = ANEL_TRY(rows.take_header());
+    FieldRows format{columns, zone};
     ProvenRows proven;
     auto rest = proofs;
     do {
@@ -94,15 +99,31 @@ Result<ProvenRows> check_report(std::string_view proofs, RowsFile rows, const si
         if (!fits) return report_differs(std::format("proof {}: {}", number, fits.error().message()));
         std::string row;
         if (!append_proven_row(row, format, *proof) || !rows.take(row)) {
-            return report_differs(std::format("row {} of rows.csv is not what was signed as sequence {}", number,
-                                              proof->sequence().value));
+            return report_differs(std::format("row {} of rows.csv is not what was signed as sequence {}{}", number,
+                                              proof->sequence().value,
+                                              needs_zone(columns) ? ", or the file zone is changed or missing" : ""));
         }
         if (number == 1) proven.first = proof->sequence();
         proven.last = std::move(*proof);
         progress.show("checking", proofs.size() - rest.size(), proofs.size());
     } while (!rest.empty());
     if (!rows.is_at_end()) return report_differs(std::format("row {} of rows.csv has no proof", proven.count + 1));
+    for (const std::int64_t offset : format.fields().offsets()) {
+        const auto minutes = std::abs(offset) / 60;
+        proven.offsets.push_back(std::format("UTC{}{:02}:{:02}", offset < 0 ? '-' : '+', minutes / 60, minutes % 60));
+    }
+    if (zone.is_utc() && needs_zone(columns)) proven.offsets = {"UTC+00:00"};
     return proven;
+}
+
+Result<TimeZone> read_zone(const Folder& report) {
+    constexpr std::size_t zone_bytes_max = 1 << 20;
+    const auto file = ANEL_TRY(report.open_file(report_zone_name, O_RDONLY | O_NONBLOCK));
+    if (!file.valid()) return TimeZone{};
+    const auto text = ANEL_TRY(file.read_small(zone_bytes_max));
+    const auto zone = TimeZone::parse(std::string_view{text}.substr(text.find('\n') + 1));
+    if (!zone) return report_differs(file.path() + " is not a file from anel export");
+    return *zone;
 }
 
 Result<ProvenRows> check_report(const std::string& path, const signing::PublicKey& key) {
@@ -116,7 +137,8 @@ Result<ProvenRows> check_report(const std::string& path, const signing::PublicKe
             return report_differs(file->path() + " is not a file from anel export");
     }
     const auto csv = ANEL_TRY(rows.read_start(rows.status().value_or(FileStatus{}).bytes));
-    return check_report(ANEL_TRY(proofs.read_small(report_file_bytes_max)), RowsFile{csv}, key);
+    const auto zone = ANEL_TRY(read_zone(folder));
+    return check_report(ANEL_TRY(proofs.read_small(report_file_bytes_max)), RowsFile{csv}, zone, key);
 }
 
 }  // namespace
@@ -135,8 +157,11 @@ int verify_report(const VerifyFlags& flags, const signing::PublicKey& key) {
                     {"rows", proven->count},
                     {"first_sequence", proven->first.value},
                     {"last_sequence", proven->last.sequence().value},
+                    {"offsets", proven->offsets},
                     {"proves_completeness", false}});
     } else if (!flags.quiet) {
+        if (!proven->offsets.empty())
+            std::print("Its days and hours are in {}. The zone is not signed.\n", join(proven->offsets, " and "));
         std::print("{}proved: {} signed the messages of {} in rows.csv, between sequences {} and {} of tree {}\n",
                    report_caveats, key.name(), plural(proven->count, "row"), proven->first.value,
                    proven->last.sequence().value, origin);

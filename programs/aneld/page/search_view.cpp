@@ -12,6 +12,8 @@
 #include "common/text/lines.hpp"
 #include "common/text/utc_time.hpp"
 #include "programs/aneld/monitoring/report_text.hpp"
+#include "store/read/erased_list.hpp"
+#include "store/search/no_match.hpp"
 
 namespace anel {
 namespace {
@@ -35,6 +37,9 @@ bool set_parameter(PageQuery& query, std::string_view name, const std::string& v
     else if (name == "phrase") query.is_phrase = true;
     else if (name == "whole_words") query.filter.whole_words = true;
     else if (name == "ignore_case") query.filter.ignores_case = true;
+    else if (name == "count") query.only_counts = true;
+    else if (name == "zone" && TimeZone::parse(value)) query.filter.zone = *TimeZone::parse(value);
+    else if (name == "erased" && SequenceSet::parse(value)) query.maybe_erased = *SequenceSet::parse(value);
     else if (name == "since" && number > 0) query.period.since = number;
     else if (name == "until" && number > 0) query.period.until = number;
     else if (name == "before" && number > 0) query.before = {static_cast<std::uint64_t>(number)};
@@ -76,7 +81,16 @@ public:
         const bool is_forward = query_.after != Sequence{};
         const Sequence next =
             ANEL_TRY(is_forward ? search_forward(first, bounds.last) : search_backward(first, bounds.last));
+        const bool is_empty_end = count_ == 0 && !is_forward && next <= first && !query_.only_counts;
+        const auto hint =
+            is_empty_end ? why_no_match(query_.filter, {bounds.oldest, bounds.last}, folder_.reader(), TypedIn::page)
+                         : "";
+        auto erased = query_.maybe_erased;
+        if (!erased.empty()) erased = erased.also_in(ANEL_TRY(read_erased(folder_.reader().folders())));
         return nlohmann::ordered_json{{"messages", std::move(messages_)},
+                                      {"count", count_},
+                                      {"hint", hint},
+                                      {"erased", erased.empty() ? "" : erased.text()},
                                       {"first", first.value},
                                       {"last", bounds.last.value},
                                       {is_forward ? "after" : "before", next.value},
@@ -172,6 +186,8 @@ private:
     }
 
     void add(const RoundText& single) {
+        ++count_;
+        if (query_.only_counts) return;
         MessageParser parser{single};
         const auto& message = *parser.next();
         auto line = json_line(single, message);
@@ -187,6 +203,7 @@ private:
     Sequence before_;  ///< this message and all later ones have been searched
     nlohmann::ordered_json messages_ = nlohmann::ordered_json::array();
     std::size_t bytes_ = 0;  ///< the size of their lines
+    std::uint64_t count_ = 0;
     nlohmann::ordered_json warnings_ = nlohmann::ordered_json::object();
 };
 
@@ -196,7 +213,7 @@ Result<PageQuery> parse_page_query(std::string_view query) {
     PageQuery parsed;
     for (const auto& [text, name, value] : parameters_of(query)) {
         if (value && name == "where") {
-            ANEL_TRY(add_condition(parsed.filter.conditions, *value));
+            ANEL_TRY(add_condition(parsed.filter, *value));
         } else if (!value || !set_parameter(parsed, name, *value)) {
             return failure(ErrorCode::malformed,
                            "the query has an invalid parameter; use text, exclude, sender, exact_sender, where, "

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "common/http/message.hpp"
+#include "store/read/sequence_set.hpp"
 #include "store/search/node_search.hpp"
 
 namespace anel {
@@ -22,6 +23,8 @@ struct PageQuery {
     Sequence before{UINT64_MAX};  ///< only earlier messages, newest first
     Sequence after;               ///< if not 0: only later messages instead, oldest first
     std::uint64_t limit = 1;      ///< the maximum number of messages in the response
+    bool only_counts = false;     ///< return no messages, and ignore `limit`
+    SequenceSet maybe_erased;
 };
 
 /// Parses the query of a URL. Fails with `malformed`, and a text for the person who is searching.
@@ -31,6 +34,9 @@ Result<PageQuery> parse_page_query(std::string_view query);
 ///
 /// - `messages`: for each match, its `line` as `anel read --json` prints it, and `marks`, the matching byte ranges of
 ///   its payload;
+/// - `count`: the number of matches;
+/// - `hint`: why a search may have found nothing, in its last step;
+/// - `erased`: those of `maybe_erased` that were erased, as text;
 /// - `first`, `last`: the range of sequence numbers that the whole search covers;
 /// - `before` or `after`: the value for the next step. The search is complete once it reaches `first` or `last`;
 /// - `warnings`: the reasons why matches may be missing, by subject. Each replaces an earlier step's on that subject.

@@ -1,10 +1,13 @@
 // Times, sizes and durations mean what their writer meant, or are refused.
+#include <array>
 #include <boost/test/unit_test.hpp>
 #include <cstdlib>
 #include <ctime>
 #include <format>
 #include <random>
 
+#include "common/text/time_zone.hpp"
+#include "common/text/utc_time.hpp"
 #include "programs/anel/support/time_text.hpp"
 #include "programs/shared/cli/quantity.hpp"
 
@@ -82,9 +85,9 @@ BOOST_AUTO_TEST_CASE(a_time_lasts_for_its_last_unit_but_a_date_is_midnight) {
                                        {"5m", 0}}) {
         BOOST_TEST(typed(text).end - typed(text).begin == length, text);
     }
-    BOOST_TEST(choose_period("12:00", "12:00").has_value());
-    BOOST_TEST(choose_period("today", "today").error().message().find("midnight") != std::string::npos);
-    BOOST_TEST(!choose_period("12:01", "12:00").has_value());
+    BOOST_TEST(choose_period({"12:00", "12:00"}).has_value());
+    BOOST_TEST(choose_period({"today", "today"}).error().message().find("midnight") != std::string::npos);
+    BOOST_TEST(!choose_period({"12:01", "12:00"}).has_value());
 }
 
 BOOST_AUTO_TEST_CASE(the_repeated_hour_covers_both_and_the_skipped_one_neither) {
@@ -92,6 +95,43 @@ BOOST_AUTO_TEST_CASE(the_repeated_hour_covers_both_and_the_skipped_one_neither) 
     BOOST_TEST(repeated.begin == typed("2026-10-25T00:30Z").begin);
     BOOST_TEST(repeated.end == typed("2026-10-25T01:30Z").end);
     BOOST_TEST((typed("2026-03-29 01:30") == typed("2026-03-29T01:30Z")));
+}
+
+BOOST_AUTO_TEST_CASE(each_moment_is_in_its_own_period_and_has_the_offset_of_the_c_library) {
+    std::mt19937_64 random{1};
+    for (const auto* name :
+         {"WET0WEST,M3.5.0/1,M10.5.0", "BRT3BRST,M10.3.0/0,M2.3.0/0", "LHST-10:30LHDT-11,M10.1.0,M4.1.0", "XXX+12"}) {
+        set_zone(name);
+        const auto zone = TimeZone::local();
+        BOOST_TEST((TimeZone::parse(zone.text() + "\r\n") == zone), name);
+        for (WallTime moment = boxing_day_noon; moment < boxing_day_noon + 9000 * one_hour;
+             moment += std::uniform_int_distribution<WallTime>{1, one_hour}(random)) {
+            const auto text = local_time_text(moment);
+            BOOST_REQUIRE_EQUAL(utc_text(moment + zone.offset_at(moment / one_second) * one_second).substr(11, 8),
+                                text.substr(11));
+            const auto period = text.substr(0, std::array{4UZ, 7UZ, 10UZ, 13UZ}.at(random() % 4));
+            const auto [begin, end] = parse_period(period, 0).value();
+            const auto is_in = [&](WallTime time) { return local_time_text(time).starts_with(period); };
+            BOOST_REQUIRE_MESSAGE(
+                begin <= moment && moment < end && is_in(begin) && is_in(end - 1) && !is_in(begin - 1) && !is_in(end),
+                text);
+        }
+    }
+    for (const auto* text :
+         {"", "26", "2026-13", "2026-02-30", "2026-12-26 24", "2026-12-26 14:00", "2026-12-26T09-12", "12/2026", "now"})
+        BOOST_TEST(!parse_period(text, boxing_day_noon), text);
+    BOOST_TEST(choose_period({.during = "1969"}).value().until == 1);
+    for (const auto* text : {"", "x", "0 5", "0 5 1 5 2", "0 -5 1", "999999", "0 5 1 x"})
+        BOOST_TEST(!TimeZone::parse(text), text);
+}
+
+BOOST_AUTO_TEST_CASE(a_range_is_not_taken_for_an_offset) {
+    for (const auto* text :
+         {"14:00-15:00", "9:00 - 10:00", "9:00-10", "23:00-01:00", "2026-12-26 09:00-10:00", "2026-12-26T14:00-15:00"})
+        BOOST_TEST(choose_period({.since = text}).error().message().contains("--until"), text);
+    for (const auto* text :
+         {"14:00+01:00", "2026-12-26 09:00-03:00", "2026-12-26 01:00:00-03:00", "2026-12-26T01:00-03:00"})
+        BOOST_TEST(choose_period({.since = text}).has_value(), text);
 }
 
 BOOST_AUTO_TEST_CASE(every_time_that_is_printed_covers_its_moment) {

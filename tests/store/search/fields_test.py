@@ -10,6 +10,7 @@ import pathlib
 import random
 import re
 import urllib.parse
+from unittest import mock
 
 import anel
 from tests.support import fields
@@ -47,11 +48,25 @@ class AwkwardEvents(ReadingTest):
         for _ in range(40):
             where = self.some_conditions()
             expected = [payload for payload in self.payloads if all(scalars_of(payload, path) & {*where[path]} for path in where)]
-            self.assert_reads(ring, [f"--where={path}={os.fsdecode(value)}" for path in where for value in where[path]], expected)
+            words = [f"--where={path}={os.fsdecode(value)}" for path in where for value in where[path]]
+            code, printed, hint = self.run_on_sources(ring, "--raw", *words)
+            self.assertEqual((code, printed, hint if expected else ""), (0, lines(expected), ""), where)
             with anel.Reader(ring.feed(0), where=where, follow=False) as reader:
                 self.assertEqual([message.payload for message in reader], expected, where)
             found += len(expected)
         self.assertGreater(found, 100)
+
+    def check_comparisons(self, ring):
+        found = 0
+        operands = [text for text in fields.STRINGS if re.fullmatch("[^\0\ud800]+", text)] + 2 * [*fields.LITERALS, "0", "+042", ".5"]
+        for _ in range(40):
+            where = [(self.random.choice(PATHS[:3] + PATHS), self.random.choice(["!=", *fields.ORDERS]), self.random.choice(operands))
+                     for _ in range(self.random.choice([1, 1, 2]))]
+            expected = [payload for payload in self.payloads if all(fields.compares(payload, *one) for one in where)]
+            words = [f"--where={path}{symbol}" + re.sub("^[=>\"' ]", r"\\\g<0>", operand) for path, symbol, operand in where]
+            self.assertEqual(self.run_on_sources(ring, "--raw", *words)[:2], (0, lines(expected)), where)
+            found += len(expected)
+        self.assertGreater(found, 300)
 
     def check_counts(self, ring, path):
         expected = collections.Counter(value for payload in self.payloads for value in scalars_of(payload, path) or [None])
@@ -83,6 +98,7 @@ class AwkwardEvents(ReadingTest):
             with self.subTest(output_format):
                 ring = self.stored(output_format)
                 self.check_conditions(ring)
+                self.check_comparisons(ring)
                 self.check_csv(ring)
                 for path in PATHS[:4]:
                     self.check_counts(ring, path)
@@ -115,6 +131,7 @@ class Commands(ReadingTest):
     def test_the_node_filters(self):
         with proxied_feed(self.ring.feed(0)) as (feed, exchanges):
             self.assertEqual(self.run_ok("read", feed, "--where", "actor=u1234", "--raw"), lines(EVENTS[1:2]))
+            self.assertEqual(self.run_ok("read", feed, "--where", "cents<0", "--raw"), lines(EVENTS[:1]))
         kinds = {response[0] for _, response in exchanges if response[0] in ("batch", "matches") and response[3]}
         self.assertEqual(kinds, {"matches"})
 
@@ -129,9 +146,10 @@ class Commands(ReadingTest):
             return self.ring.get(f"/search/results?{query}", headers={"Authorization": f"Bearer {self.ring.search_token()}"})
         messages = json.loads(ask("actor=u123", "order.id=7")[2])["messages"]
         self.assertEqual([json.loads(message["line"])["sequence"] for message in messages], [1])
-        self.assertEqual(ask("actor!=u123")[0], 400)
+        self.assertEqual(ask("actor!==u123")[0], 400)
 
     def test_csv_has_the_rings_fields_and_keeps_numbers_bare(self):
+        self.enterContext(mock.patch.dict(os.environ, TZ="UTC"))
         times = [row["time"] for row in json_rows(self.read("--json").encode())]
         self.assertEqual(self.read("--where", "actor=u123", "--csv",
                                    "@sequence, @time,@day,@client,@sender,type,cents,tags").split("\n"),
@@ -161,9 +179,12 @@ class Commands(ReadingTest):
 
     def test_a_malformed_option_gets_one_line_whose_hint_works(self):
         for options, why in ((["--where", "actor"], "FIELD=VALUE"), (["--where", "=x"], "one or more names"),
-                             (["--where", "a..b=x"], "one or more names"), (["--where", "a!=x"], "only for equality"),
-                             (["--where", "a>=1"], "only for equality"), (["--where", "a = x"], "no spaces"),
-                             (["--where", "@client=x"], "only an event's fields"), (["--where", "@timestamp=1"], "write @@timestamp"),
+                             (["--where", "a..b=x"], "one or more names"), (["--where", "a<>x"], "the operators are"),
+                             (["--where", 'a!="x"'], "no quotation marks"), (["--where", "a = x"], "no spaces"),
+                             (["--where", "a~=x"], "use --grep"), (["--where", "a> 5"], "no space"), (["--where", "a>"], "missing"),
+                             (["--where", "a>80,000"], "separators"), (["--where", "@day<yesterday"], "--during"),
+                             (["--where", "@day=2026-12"], "--during"), (["--where", "@hour>=9:00"], "whole number"),
+                             (["--where", "@time>2026-12-26 14:00"], "--since"), (["--where", "@timestamp=1"], "write @@timestamp"),
                              (["--csv"], "needs a list of fields"), (["--csv", "a,,b"], "one or more names"),
                              (["--csv", "@clinet"], "the ring's fields are"), (["--count-by", "a,b"], "one field"),
                              (["--count-by", "a", "--csv", "a"], "takes no fields"),
