@@ -150,16 +150,22 @@ function folded(rows) {
 }
 /// The node that had the token at this row, or null. For a fold, it is the node of the last hop.
 const holderAt = (row) => (["hop", "write", "epoch", "fold"].includes(row?.kind) ? row.node : null);
+/// The first row from this one on that is no hop. Undefined while the token is still on its way.
+const endOfHops = (row) => diagram.rows.slice(diagram.rows.findIndex((one) => one.key === row.key)).find((one) => one.kind !== "hop");
+const isOpenVote = (row) => row.kind === "hop" && hasMessages(row) && !endOfHops(row);
 /// The write that ends the vote of this row, or else the last write up to this row. Undefined if the page has not seen it.
 function writeOf(row) {
-  const writes = diagram.rows.filter((one) => one.kind === "write");
-  if (row.kind === "write") return row;
-  if (row.kind === "hop" && hasMessages(row)) {
-    // After a gap, the next write may belong to a later vote.
-    const next = diagram.rows.slice(diagram.rows.findIndex((one) => one.key === row.key)).find((one) => one.kind !== "hop");
-    return next?.kind === "write" ? next : undefined;
-  }
-  return row.round > 0 ? writes.findLast((one) => one.round === row.round) : writes.findLast((one) => inOrder(one, row) < 0);
+  const isWrite = (one) => one?.kind === "write";
+  if (isWrite(row)) return row;
+  // After a gap, the next write may belong to a later vote.
+  if (row.kind === "hop" && hasMessages(row)) return isWrite(endOfHops(row)) ? endOfHops(row) : undefined;
+  if (row.kind === "hop" && row.round > 0) return diagram.rows.findLast((one) => isWrite(one) && one.round === row.round);
+  const end = diagram.rows.findIndex((one) => one.key === row.key) + 1;
+  const begin = diagram.rows.slice(0, end).findLastIndex(isWrite);
+  const last = diagram.rows[begin];
+  // A gap may hide a later write, and so may a node that stopped reporting. The number of the next round can rule that out.
+  const hasGap = diagram.rows.slice(begin, end).some((one) => ["missed", "left", "died", "silent", "lost"].includes(one.kind));
+  return !hasGap || diagram.rows.slice(end).find(isWrite)?.round === last?.round + 1 ? last : undefined;
 }
 /// The members at this row, or undefined if the page does not know them.
 function membersAt(row) {
@@ -172,7 +178,7 @@ function membersAt(row) {
 /// A line between two rows is drawn in halves, which meet at their border, so that rows can have any height.
 /// @param from, to  the nodes that have the token in the rows above and below, or null if there is no line
 function makeRow(row, lanes, members, from, to) {
-  const isIdle = row.kind === "hop" ? !hasMessages(row) : row.kind === "fold" || row.messages === 0;
+  const isIdle = row.kind === "hop" ? !hasMessages(row) : row.kind === "fold" || (row.kind === "write" && row.messages === 0);
   const item = make(document.createDocumentFragment(), "li", { class: row.kind + (isIdle ? " idle" : "") });
   item.dataset.key = row.key;
   if (row.kind === "fold") item.title = "Click to show these hops";

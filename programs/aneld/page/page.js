@@ -21,6 +21,7 @@ const points = [];
 let shown = null; // the newest picture that was drawn
 let latest = null; // the newest picture that was fetched
 let paused = false;
+let stepShown = null; // while paused: what is known about the round that is shown
 
 // ---- formatting -----------------------------------------------------------------------------------------------
 
@@ -57,6 +58,11 @@ const count = (value, noun) => `${number(value)} ${noun}${value === 1 ? "" : "s"
 const nodes = (ids) => (ids.length === 1 ? "node " : "nodes ") + new Intl.ListFormat("en").format(ids.map(String));
 const capitalized = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 const clock = (ms) => new Date(ms).toLocaleTimeString();
+/// Decodes the JSON escapes of visible characters outside ASCII. Others could make a message look like something else.
+const readable = (text) => text.replace(/\\\\|\\ud[89ab]\w\w\\ud[c-f]\w\w|\\u\w{4}/gi, (escape) => {
+  const letter = /^(\\u[\da-fA-F]{4})+$/.test(escape) ? JSON.parse(`"${escape}"`) : "";
+  return text.includes('"') && letter > "\x7f" && /^[\p{L}\p{M}\p{N}\p{P}\p{S}]$/u.test(letter) ? letter : escape;
+});
 
 function make(parent, tag, attributes, text) {
   const svg = tag === "svg" || parent.namespaceURI === SVG;
@@ -286,7 +292,7 @@ function drawRound(ring, title, round) {
     make(row, "th", { scope: "row" }, number(message.sequence));
     make(row, "td", {}, `node ${message.node}`);
     if (hasTimestamps) make(row, "td", { class: "timestamp" }, message.timestamp);
-    make(row, "td", { class: "text" in message ? "payload" : "payload quiet" }, message.text ?? "(hidden)");
+    make(row, "td", { class: "text" in message ? "payload" : "payload quiet" }, readable(message.text ?? "(hidden)"));
   }
   const omitted = round.count - round.messages.length;
   put(at("last_more"), omitted > 0 ? `and ${number(omitted)} more` : "");
@@ -474,6 +480,11 @@ function pauseAt(row) {
   paused = Boolean(row);
   put(at("pause"), paused ? "Resume" : "Pause");
   at("pause").classList.toggle("paused", paused);
+  stepShown = null;
+  for (const label of document.querySelectorAll(".age")) {
+    put(label, paused ? `paused, as of ${clock(shown.picture.point.t)}` : "");
+    label.closest("section").classList.toggle("old", paused);
+  }
   selectRow(row);
 }
 /// Pauses the page, and draws the ring and the ballots as they were at this row of the diagram.
@@ -484,17 +495,27 @@ function stepTo(row) {
   drawRing(ring, ring.all.map((id) => ({ id })), row.hop > 0 ? `paused at hop ${number(row.hop)}` : "paused");
   drawRoundOf(row, ring);
 }
-/// Shows the round that belongs to a row of the diagram, and its lines in the output.
+/// Shows the round that belongs to a row of the diagram, and its lines in the output, unless they are already shown.
 async function drawRoundOf(row, ring) {
   const write = writeOf(row);
-  const round = write?.first ? await fetchRound(write) : null;
-  if (diagram.selected !== row) return;
-  drawRound(ring, "Round of this step", round && { ...round, writer: write.node });
+  const isOpen = isOpenVote(row);
+  const known = `${row.key} ${write?.key} ${isOpen}`;
+  if (stepShown === known) return;
+  stepShown = known;
+  const subtitle = write ? `lines of round ${number(write.round)}` : "";
+  const show = (round, note) => {
+    drawRound(ring, "Round of this step", round && { ...round, writer: write.node });
+    drawOutput(round?.file ?? "output.txt", subtitle, round ? round.lines : [], note);
+  };
+  if (isOpen) return show(null, "This vote has not ended yet.");
+  if (!write) return show(null, "This page has no record of a round that belongs to this step.");
+  if (!write.first) return show(null, "That round has no messages.");
+  if (at("output_bytes").textContent !== subtitle) show(null, "Loading…");
+  const round = await fetchRound(write);
+  if (stepShown !== known) return;
+  if (!round) stepShown = null; // the next picture tries again, because the round may not be durable yet
   const omitted = round?.lines ? round.line_count - round.lines.length : 0;
-  const note = round ? (omitted > 0 ? `and ${count(omitted, "more line")}` : "")
-             : !write ? "This page has no record of a round that belongs to this step."
-             : write.first ? "This node cannot read that round." : "That round has no messages.";
-  drawOutput(round?.file ?? "output.txt", write ? `lines of round ${number(write.round)}` : "", round ? round.lines : [], note);
+  show(round, !round ? "This node cannot read that round." : omitted > 0 ? `and ${count(omitted, "more line")}` : "");
 }
 /// Returns null if this node does not have the round, as a replica may not.
 async function fetchRound(write) {
@@ -557,6 +578,7 @@ async function poll() {
   if (!paused) draw(picture);
   collectEvents(picture, ring.strict, paused);
   drawDiagram(paused);
+  if (paused) drawRoundOf(diagram.selected, ringAt(diagram.selected, shown.ring));
 }
 
 listenForSteps();

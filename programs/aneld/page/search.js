@@ -11,6 +11,8 @@ const TEXT_BYTES_MAX = 3500; // the node accepts 4096 for all fields together
 const INDENT_LEVELS_MAX = 20;
 const SYMBOLS_MAX = 2000; // an element for each one would make a large binary message slow
 const MINUTE_MS = 60000;
+const DAY_MS = 24 * 60 * MINUTE_MS;
+const ERASED_ASKED_MAX = 100; // in one request
 const RETRY_MS = 1000;
 const STEP_MS_MAX = 10000; // a step takes 200 ms, but may have to wait for those of other searches
 // Control characters, and those that reverse the direction of text, could make a message look like something else.
@@ -95,9 +97,29 @@ function readLink() {
   if (!/^\d{0,15}$/.test(sequence)) throw new Error('the link has an invalid "sequence"; use a number such as 42');
   return [query, Number(sequence)];
 }
-/// Splits `name=José Silva type=refund` before each word that has an equals sign. Quotes keep a condition together.
-const conditionsIn = (where = "") =>
-  (where.match(/[^\s=]+="[^"]*"(?=\s|$)|\S.*?(?=\s+[^\s=]+=|$)/g) ?? []).map((one) => one.replace(/^([^=]+=)"([^"]*)"$/, "$1$2"));
+/// Splits `name=José Silva cents>5` before each word that has an operator. Quotes keep a condition together.
+const conditionsIn = (where = "") => (where.match(/[^\s=<>]+[=<>]=?"[^"]*"(?=\s|$)|\S.*?(?=\s+[^\s=<>]+[=<>]|$)/g) ?? [])
+  .map((one) => one.replace(/^([^=<>]+[=<>]=?)"([^"]*)"$/, "$1$2"));
+/// The viewer's zone up to next year, as TimeZone::text() writes it.
+function zoneText() {
+  const offsetAt = (second) => -60 * new Date(1000 * second).getTimezoneOffset();
+  const step = (6 * DAY_MS) / 1000;
+  let time = Date.UTC(2000) / 1000;
+  const numbers = [offsetAt(time)];
+  while (1000 * time < Date.now() + 366 * DAY_MS) {
+    let later = time + step;
+    if (offsetAt(later) !== numbers.at(-1)) {
+      while (later - time > 1) {
+        const middle = Math.floor((time + later) / 2);
+        if (offsetAt(middle) === numbers.at(-1)) time = middle;
+        else later = middle;
+      }
+      numbers.push(later, offsetAt(later));
+    }
+    time = later;
+  }
+  return numbers.join(" ");
+}
 /// Says what a search looks for, such as ` with “a” and “b”, matching case`.
 function describe({ text, exclude, sender, where, since, until, phrase, whole_words, ignore_case, exact_sender }) {
   const time = (us) => localMinute(new Date(Number(BigInt(us) / 1000n))).replace("T", " ");
@@ -105,7 +127,7 @@ function describe({ text, exclude, sender, where, since, until, phrase, whole_wo
     text && (phrase ? ` with the phrase “${text}”` : ` with “${text.replaceAll(" ", "” and “")}”`),
     exclude && ` without “${exclude.replaceAll(" ", "” or “")}”`,
     (text || exclude) && ` ${whole_words ? "as whole words, " : ""}${ignore_case ? "ignoring" : "matching"} case`,
-    where && ` where ${conditionsIn(where).map((one) => `“${one.replace("=", "” is “")}”`).join(", ")}`,
+    where && ` where ${conditionsIn(where).map((one) => `“${one.replace(/^([^!<>=\\]+)=/, "$1” is “")}”`).join(", ")}`,
     sender && ` sent by ${exact_sender ? "exactly " : ""}“${sender}”`,
     since && ` from ${time(since)}`,
     until && ` up to ${time(until)}`,
@@ -119,6 +141,7 @@ class Unreachable extends Error {}
 async function fetchStep({ where, ...parameters }, signal) {
   const query = new URLSearchParams(parameters);
   for (const condition of conditionsIn(where)) query.append("where", condition);
+  if (/@(day|hour)/.test(where)) query.set("zone", zoneText());
   for (;;) {
     const timeout = AbortSignal.timeout(STEP_MS_MAX);
     let answer, body;
@@ -139,6 +162,8 @@ class Search {
   isComplete = false;
   fraction = 0; // of the messages that have been searched
   warnings = new Map(); // by subject
+  notes = new Map(); // likewise, but they do not mean that matches are missing
+  total = null; // the number of all matches, if they have been counted
 
   constructor(query) {
     this.parameters = { ...query };
@@ -149,7 +174,8 @@ class Search {
       const step = await fetchStep({ ...this.parameters, limit: Math.min(wanted - this.found, 10000) }, signal);
       signal?.throwIfAborted();
       this.last ??= step.last;
-      this.found += step.messages.length;
+      this.found += step.count;
+      if (step.hint && this.found === 0) this.notes.set("hint", step.hint);
       const direction = "after" in step ? "after" : "before";
       this.parameters[direction] = step[direction];
       const left = direction === "after" ? step.last - step.after : step.before - step.first;
@@ -310,7 +336,7 @@ function drawResult(message) {
 
 // ---- searching --------------------------------------------------------------------------------------------------
 
-const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1) + ".";
+const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1) + (text.endsWith("?") ? "" : ".");
 const messagesText = (search) => `${search.found.toLocaleString("en")} message${search.found === 1 ? "" : "s"}`;
 const percent = (search) => `${Math.floor(100 * search.fraction)}%`;
 
@@ -318,9 +344,10 @@ function show(state, problems = []) {
   const focused = document.activeElement;
   at("state").textContent = state;
   at("problems").replaceChildren();
-  for (const problem of problems) add(at("problems"), "li", "notice", sentence(problem));
+  for (const problem of [...problems, ...(current?.notes.values() ?? [])]) add(at("problems"), "li", "notice", sentence(problem));
   at("stop").hidden = at("progress").hidden = !running;
   at("more").hidden = Boolean(running) || !current || current.isComplete;
+  at("count").hidden = at("more").hidden || Boolean(newer) || current.total !== null;
   at("download").hidden = Boolean(running) || !current?.found;
   at("newer").hidden = Boolean(running) || !newer || newer.isComplete;
   if (!focused.hidden) return;
@@ -342,7 +369,7 @@ async function follow(search, count, take, finish) {
   const error = await search.run(count, own.signal, (messages) => { take(messages); showProgress(); }).catch((why) => why);
   if (running !== own) return false;
   running = null;
-  const outcome = [current, newer].includes(search) ? `${messagesText(search)} so far` : "nothing was downloaded";
+  const outcome = [current, newer].includes(search) ? `${messagesText(search)} so far` : search.ifStopped;
   if (!error) show(finish(), search.warnings.values());
   else if (own.signal.aborted) show(`Stopped at ${percent(search)}: ${outcome}`, search.warnings.values());
   else show(`The search failed: ${outcome}`, [error.message, ...search.warnings.values()]);
@@ -353,12 +380,31 @@ async function follow(search, count, take, finish) {
 function summary() {
   const filter = describe(current.parameters);
   if (newer) return `Messages around sequence ${newer.linked}${filter && ","}${filter}`;
-  if (!current.isComplete) return `The newest ${messagesText(current)}`;
+  const of = current.total === null ? "" : ` of ${current.total.toLocaleString("en")}`;
+  if (!current.isComplete) return `The newest ${messagesText(current)}${of}`;
   return `Found ${messagesText(current)}${current.found > 0 ? "" : filter}${current.warnings.size > 0 ? ", but some may be missing" : ""}`;
 }
 const resultsOf = (messages) => messages.map(parse).map(drawResult);
 const showOlder = (count) => follow(current, count, (messages) => at("results").append(...resultsOf(messages)), summary);
 const showNewer = (count) => follow(newer, count, (messages) => at("results").prepend(...resultsOf(messages).reverse()), summary);
+
+/// Counts the matches that are older than those shown.
+function countAll() {
+  const search = Object.assign(new Search({ ...current.parameters, count: 1 }),
+                               { found: current.found, warnings: current.warnings, ifStopped: "the count is unknown" });
+  follow(search, Infinity, () => {}, () => {
+    current.total = search.found;
+    current.isComplete = search.found === current.found;
+    return summary();
+  });
+}
+/// Notes which of these messages were erased. Returns whether any was.
+async function noteErased(search, sequences) {
+  if (sequences.length === 0) return false;
+  const { erased } = await fetchStep({ erased: sequences.slice(0, ERASED_ASKED_MAX), before: 1 }, new AbortController().signal).catch(() => ({}));
+  if (erased) search.notes.set("erased", `${erased} ${erased.startsWith("sequences") ? "were" : "was"} erased`);
+  return Boolean(erased);
+}
 
 /// Opens the linked message, and then adds its neighbors. Returns whether it could.
 async function showAround(query, sequence, older = NEIGHBORS, later = NEIGHBORS) {
@@ -366,8 +412,11 @@ async function showAround(query, sequence, older = NEIGHBORS, later = NEIGHBORS)
   newer = Object.assign(new Search({ ...query, after: sequence }), { linked: sequence, warnings: current.warnings });
   if (!(await showOlder(1))) return false;
   const result = at(`message_${sequence}`);
+  const search = current;
   if (result) result.open = true;
-  else current.warnings.set("link", `message ${sequence} is not in this node's log, or does not match the search`);
+  else if (!(await noteErased(search, [sequence])))
+    search.warnings.set("link", `message ${sequence} is not in this node's log, or does not match the search`);
+  if (search !== current) return false;
   if (!(await showNewer(later)) || !(await showOlder(older))) return false;
   result?.firstChild.focus({ preventScroll: true });
   result?.firstChild.scrollIntoView({ block: "center" });
@@ -378,20 +427,31 @@ function rememberPlace() {
   const results = [...at("results").children];
   if (!current || results.length === 0) return;
   const open = results.filter((result) => result.open).map((result) => result.id);
-  history.replaceState({ newest: Number(results[0].id.split("_")[1]), found: current.found, later: newer?.found, open, scrollY }, "");
+  const sequences = results.map((result) => Number(result.id.split("_")[1]));
+  const { found, isComplete, total } = current;
+  const focused = document.activeElement.closest("details")?.id;
+  history.replaceState({ sequences, found, isComplete, total, later: newer?.found, open, focused, scrollY }, "");
 }
+/// Asks the node again, because messages may have been erased since.
 async function showAgain(query, sequence, place) {
-  current.parameters.before = place.newest + 1;
+  const search = current;
+  search.parameters.before = place.sequences[0] + 1;
   if (!(await (sequence ? showAround(query, sequence, place.found - 1, place.later) : showOlder(place.found)))) return;
+  const gone = place.sequences.filter((one) => !at(`message_${one}`));
+  if (gone.length === 0) Object.assign(search, { isComplete: search.isComplete || place.isComplete, total: place.total });
+  await noteErased(search, gone);
+  if (search !== current || running) return;
+  show(summary(), search.warnings.values());
   for (const result of at("results").children) {
     result.open = place.open.includes(result.id);
     if (result.open) result.dispatchEvent(new Event("toggle")); // draws it now, because its height matters for scrolling
   }
+  if (place.focused) (at(place.focused)?.firstChild ?? at("state")).focus({ preventScroll: true });
   scrollTo(0, place.scrollY);
 }
 /// Saves all matches, oldest first, exactly as `anel read --json` prints them.
 function download() {
-  const search = new Search({ ...current.parameters, before: current.last + 1 });
+  const search = Object.assign(new Search({ ...current.parameters, before: current.last + 1 }), { ifStopped: "nothing was downloaded" });
   const parts = [];
   follow(search, Infinity, (messages) => parts.push(new Blob(messages.map((one) => one.line).reverse())), () => {
     const href = URL.createObjectURL(new Blob(parts.reverse(), { type: "application/x-ndjson" }));
@@ -409,6 +469,8 @@ function start(place = null) {
     const [query, sequence] = readLink();
     history.replaceState(place, "", linkOfForm(sequence)); // drops unknown parameters, so that a shared link never has a token
     current = new Search(query);
+    if (query.ignore_case && (query.where || query.sender))
+      current.notes.set("case", "“Ignore case” does not apply to fields or the sender; to ignore the case of a value, enter it as a word");
     if (place) showAgain(query, sequence, place);
     else if (sequence) showAround(query, sequence);
     else showOlder(PAGE_MESSAGES);
@@ -434,10 +496,14 @@ for (const button of document.querySelectorAll("[data-hours]")) {
 at("stop").addEventListener("click", () => running?.abort());
 at("more").addEventListener("click", () => showOlder(PAGE_MESSAGES));
 at("newer").addEventListener("click", () => showNewer(PAGE_MESSAGES));
+at("count").addEventListener("click", countAll);
 at("download").addEventListener("click", download);
 addEventListener("click", rememberPlace);
 addEventListener("token", () => start());
 addEventListener("popstate", ({ state }) => start(state));
+// The browser may keep the whole page for its Back button, with text that is erased meanwhile.
+addEventListener("pagehide", () => at("results").replaceChildren());
+addEventListener("pageshow", ({ persisted }) => persisted && start(history.state));
 history.scrollRestoration = "manual";
 // A reload shows the newest messages instead.
 start(performance.getEntriesByType("navigation")[0]?.type === "back_forward" ? history.state : null);

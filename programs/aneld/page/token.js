@@ -8,6 +8,7 @@ const OTHER_TABS_MS = 250;
 const tabs = new BroadcastChannel(TOKEN_KEY);
 /** @type {string | null} */
 let searchToken = null;
+let isRefused = false; // the node does not accept `searchToken`
 
 /** @param {string | null} token */
 function keepToken(token) {
@@ -25,12 +26,14 @@ function keepToken(token) {
  */
 function receiveToken(token) {
   keepToken(token);
+  isRefused = false;
   if (token) dispatchEvent(new Event("token"));
 }
 /** A link arrives with the token in its fragment, which must not stay in the address bar. */
 function takeTokenOfLink() {
   const token = location.hash.match(/^#token=(.+)/)?.[1] ?? null;
   if (token) history.replaceState(null, "", location.pathname + location.search);
+  if (token) tabs.postMessage(token); // for the tabs that are waiting for one
   receiveToken(token);
 }
 takeTokenOfLink();
@@ -40,8 +43,8 @@ addEventListener("hashchange", takeTokenOfLink);
 // a refusal first. An answer that comes later still counts.
 const otherTabsAnswered = new Promise((resolve) => {
   tabs.addEventListener("message", ({ data }) => {
-    if (!data && searchToken) tabs.postMessage(searchToken);
-    if (data && !searchToken) resolve(receiveToken(data));
+    if (!data && searchToken && !isRefused) tabs.postMessage(searchToken);
+    if (data && data !== searchToken && (!searchToken || isRefused)) resolve(receiveToken(data));
   });
   if (!searchToken) tabs.postMessage(null);
   setTimeout(resolve, searchToken ? 0 : OTHER_TABS_MS);
@@ -53,7 +56,13 @@ const otherTabsAnswered = new Promise((resolve) => {
  */
 async function fetchWithToken(path, signal) {
   await otherTabsAnswered;
-  return fetch(path, { signal, headers: searchToken ? { Authorization: `Bearer ${searchToken}` } : {} });
+  const token = searchToken;
+  const answer = await fetch(path, { signal, headers: token ? { Authorization: `Bearer ${token}` } : {} });
+  if (answer.status === 401 && token === searchToken) {
+    isRefused = true;
+    tabs.postMessage(null);
+  }
+  return answer;
 }
 
 /**

@@ -114,6 +114,38 @@ class Diagram(unittest.TestCase):
         self.click("at('pause')")
         self.browser.until("at('output').textContent.includes('a later round')", "the page is live again")
 
+    def test_a_pause_during_a_vote_gets_its_round_and_marks_the_rest_as_old(self):
+        self.start(3, ANEL_HOP_DELAY_MS="400")
+        self.browser.open(self.ring.page_link())
+        self.browser.until("window.pauseAt && !location.hash && shown && at('output').hidden === false", "the page has the token")
+        self.ask("""window.usual = drawDiagram; drawDiagram = (isPaused) => {
+            usual(isPaused);
+            if (!paused && isOpenVote(diagram.rows.at(-1))) at('pause').click();
+        }; 0""")
+
+        def has_paused():
+            push_text(self.ring, 0, r'{"name":"Jo\u00e3o","path":"\\u00e3","flip":"\u202e"}')
+            return self.ask("paused")
+        wait_until(has_paused, "the page pauses during a vote")
+        self.browser.until("at('output').textContent.includes('flip')", "the round's lines are shown")
+        self.assertIn(r'{"name":"João","path":"\\u00e3","flip":"\u202e"}', self.ask("at('last_messages').textContent"))
+        self.assertIn("paused, as of", self.ask("at('nodes_title').textContent"))
+        self.ask("drawDiagram = usual; at('pause').click()")
+        self.assertNotIn("paused", self.ask("at('nodes_title').textContent"))
+
+    def test_no_step_near_a_gap_shows_an_older_round(self):
+        self.start(3, ANEL_TOKEN_TIMEOUT_MS="3000", **FAST_FAILOVER)
+        for node in 1, 0:
+            push_text(self.ring, node, f"written by node {node}")
+        self.wait_shown("writes 1 message as round 2")
+        self.ring.nodes[0].pause()
+        push_text(self.ring, 1, "after the freeze")
+        self.browser.until(f"location.port === '{self.ring.http[1]}'", "node 1 serves the page")
+        self.wait_shown("as round 1\n.*no record.*Node 0 is frozen.*writes 1 message")
+        rounds = self.ask("""diagram.rows.filter((row) => ['missed', 'silent', 'epoch'].includes(row.kind))
+            .map((row) => (stepTo(row), at('output_bytes').textContent))""")
+        self.assertEqual(set(rounds), {""})
+
     def test_a_node_that_was_frozen_does_not_rewrite_what_it_missed(self):
         self.start(5, ANEL_TOKEN_TIMEOUT_MS="3000", **FAST_FAILOVER)
         self.ring.nodes[1].pause()
@@ -211,6 +243,7 @@ class Diagram(unittest.TestCase):
         push_text(self.ring, 0, "node 0 tries its old token")
         self.browser.open(f"http://127.0.0.1:{self.ring.http[0]}/")
         self.wait_shown(f"Node 0 is fenced: it cannot write with the old token of epoch {epoch}\nEpoch .*Node 0 writes 1 message")
+        self.assertEqual(self.ask("at('hops').querySelector('.fenced').className"), "fenced")
 
     def test_a_fast_ring_claims_no_election_and_a_new_ledger_clears_the_diagram(self):
         self.start(2, **FAST_MODE)

@@ -101,7 +101,7 @@ class SearchView(ReadingTest):
         self.browser.press("Tab")
         self.assertEqual(self.texts(":focus .text"), [preview(9)], "the keyboard continues at the first new result")
         self.assertEqual(self.texts("summary .text"), [preview(order) for order in reversed(range(60))])
-        self.browser.ask("history.back()")
+        self.browser.ask("setTimeout(() => history.back())")
         self.wait_for("The newest 50")
 
     def test_all_words_must_occur_and_an_empty_result_says_what_was_searched(self):
@@ -122,8 +122,49 @@ class SearchView(ReadingTest):
         self.search("Found 1 message", where="by=José Silva n=1")
         self.search("Found 1 message", where='note="a b=c" n=1 n=2')
         self.search("Found 0 messages where “by” is “José”", where="by=José")
-        self.open(self.ring.search_url(where="n>=1"), "The search failed")
-        self.assertIn("only for equality", self.browser.ask("document.body.innerText"))
+        self.search("Found 1 message", where="by=José Silva n>1")
+        self.search("Found 0 messages where “n>2”", where="n>2")
+        self.search("Found 0 messages where “By” is", where="By=x", ignore_case=True)
+        self.assertRegex("".join(self.texts("#problems")), "does not apply to fields.*has the field By; did you mean by=x\\?$")
+        self.open(self.ring.search_url(where="n<>1"), "The search failed")
+        self.assertIn("The operators are", self.browser.ask("document.body.innerText"))
+
+    def test_days_and_hours_are_those_of_the_viewer(self):
+        first, = json_rows(self.run_ok("read", self.ring.data, "--json", "--count", 1))
+        local = datetime.datetime.fromisoformat(first["time"]) - datetime.timedelta(hours=3)
+        self.open(self.ring.search_url(where=f"@day={local:%F} @hour={local.hour} @sequence<2"), "Found 1 message")
+
+    def test_all_matches_can_be_counted(self):
+        self.open(self.ring.search_url(sender="orders"), "The newest 50 messages")
+        self.click("#count")
+        self.wait_for("The newest 50 messages of 120")
+        self.click("#more")
+        self.wait_for("The newest 100 messages of 120")
+
+    def test_going_back_keeps_the_count_and_the_focus_but_not_erased_text(self):
+        ring = self.enterContext(SingleNodeRing("jsonl", http=True))
+        ring.write([b"other"])
+        ring.write([b"secret-%d" % number for number in range(2, 27)])
+        self.open(ring.link("--search") + "&text=secret", "Found 25 messages")
+
+        def follow_a_link_and_go_back(meanwhile, state):
+            self.browser.ask("at('message_7').open = true")
+            self.browser.until("at('message_7').querySelector('a')", "the message is open")
+            self.browser.ask("at('message_7').querySelector('a').focus()")
+            self.browser.press("Enter", text="\r")
+            self.wait_for("Messages around sequence 7")
+            meanwhile()
+            self.browser.ask("setTimeout(() => history.back())")
+            self.wait_for(state)
+            self.browser.until("document.activeElement.parentNode.id === 'message_7'", "the focus is on that message")
+            self.assertFalse(self.browser.ask("at('more').checkVisibility()"))
+        follow_a_link_and_go_back(lambda: None, "Found 25 messages")
+        follow_a_link_and_go_back(lambda: self.run_ok("erase", ring.data, "--sequence", 12, "--reason", "test", "--yes"), "Found 24")
+        for url in None, ring.search_url(sequence=12):
+            if url:
+                self.open(url, "Messages around sequence 12")
+            self.assertEqual(self.texts("#problems li"), ["Sequence 12 was erased."])
+            self.assertNotIn("secret-12", self.browser.ask("document.body.textContent"))
 
     def test_a_line_that_is_copied_from_the_view_finds_its_message(self):
         for text, options in ("w98", {}), ("w0", {"whole_words": True}), ("needle", {}), ('"order":59', {"phrase": True}), ("admin", {}):
@@ -196,7 +237,7 @@ class SearchView(ReadingTest):
         around = self.browser.ask(place)
         self.search("Found 1 message", text="oldest")
         for expected in around, before:
-            self.browser.ask("history.back()")
+            self.browser.ask("setTimeout(() => history.back())")
             self.browser.until(f"{place} === {json.dumps(expected)}", "the place is the same")
 
     def test_a_missing_archive_gives_one_warning(self):

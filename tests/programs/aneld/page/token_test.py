@@ -68,6 +68,14 @@ class Token(unittest.TestCase):
         self.browser.ask(f"new BroadcastChannel(TOKEN_KEY).postMessage('{self.ring.search_token()}')")
         self.browser.until("document.getElementById('results').textContent.includes('salary')", "the view shows the result")
 
+    def test_a_refused_search_takes_the_token_that_another_tab_gets_later(self):
+        for fragment in "", "#token=outdated":
+            with Browser() as browser:
+                browser.open(f"http://127.0.0.1:{self.ring.http[0]}/search?text=salary{fragment}")
+                browser.until("document.getElementById('problems')?.textContent.includes('anel status --search')", "it is refused")
+                browser.browser_call("Target.createTarget", url=self.ring.page_link())
+                browser.until("document.getElementById('results').textContent.includes('salary')", "the view shows the result")
+
     def test_a_ring_with_keys_shows_text_only_with_a_link_also_after_a_failover(self):
         ring = self.enterContext(Ring(BINARIES, 3, http=True, keys=["alice"]))
         ring.wait_healthy()
