@@ -5,6 +5,7 @@
 #include <chrono>
 
 #include "common/base/instant.hpp"
+#include "common/base/random_number.hpp"
 
 namespace anel::client {
 
@@ -20,6 +21,12 @@ namespace anel::client {
 /// Returns 0 once the deadline has passed.
 [[nodiscard]] inline std::chrono::milliseconds time_until(std::chrono::steady_clock::time_point deadline) {
     return std::max(std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now()), {});
+}
+
+/// For a NamedReader. Of two that have seen the same generation, the later one gets the higher one, if their clocks agree.
+[[nodiscard]] inline std::uint64_t generation_after(std::uint64_t seen) {
+    const auto now = std::chrono::floor<std::chrono::microseconds>(std::chrono::system_clock::now()).time_since_epoch();
+    return std::max(seen, static_cast<std::uint64_t>(now.count())) + 1 + random_number() % 1000;
 }
 
 }  // namespace anel::client

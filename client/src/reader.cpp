@@ -56,7 +56,9 @@ public:
         : source_{std::move(source)}, selection_{selection}, outage_{options.on_warning} {
         if (options.name.empty()) tailer_.emplace(*source_, selection_);
         else
-            named_.emplace(*source_, options.name, truth_of(options), [this](const auto& line) { outage_.warn(line); });
+            named_.emplace(
+                *source_, options.name, truth_of(options), [this](const auto& line) { outage_.warn(line); },
+                generation_after);
     }
 
     Body(const Body&) = delete;

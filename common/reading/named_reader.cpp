@@ -3,20 +3,10 @@
 #include <algorithm>
 #include <format>
 
-#include "common/base/random_number.hpp"
 #include "common/base/try.hpp"
 #include "common/protocol/certificate.hpp"
 
 namespace anel {
-namespace {
-
-/// Of two readers that have seen the same generation, the later one gets the higher one, if their clocks agree.
-std::uint64_t generation_after(std::uint64_t seen) {
-    const auto now = std::chrono::floor<std::chrono::microseconds>(std::chrono::system_clock::now()).time_since_epoch();
-    return std::max(seen, static_cast<std::uint64_t>(now.count())) + 1 + random_number() % 1000;
-}
-
-}  // namespace
 
 Result<void> check_reader_name(std::string_view name) {
     if (is_client_name(name)) return {};
@@ -59,7 +49,8 @@ ReadResult<void> NamedReader::commit_if_due(const Cursor& done, Instant now) {
 
 std::optional<std::string> NamedReader::find_takeover(std::chrono::milliseconds wait) {
     if (!told_ || is_taken_over_) return std::nullopt;
-    static_cast<void>(ask({name_, told_}, wait));
+    // An unanswered commit may have moved the name, which must not look like the work of another reader.
+    static_cast<void>(ask({name_, asked_ && asked_->done ? asked_->done : told_}, wait));
     return is_taken_over_ ? std::optional{taken_over().error().text} : std::nullopt;
 }
 
@@ -87,7 +78,7 @@ ReadResult<bool> NamedReader::ask(CommitCursor request, std::chrono::millisecond
                           now->sequence > std::max(committed_->sequence, request.done->sequence);
     is_taken_over_ = is_ahead || (generation_ != 0 && committed->generation > generation_);
     if (is_taken_over_) return taken_over();
-    if (generation_ == 0 && committed->generation) generation_ = generation_after(*committed->generation);
+    if (generation_ == 0 && committed->generation) generation_ = generation_after_(*committed->generation);
     if (request.done) told_ = request.done;
     const Sequence before = std::exchange(committed_, committed->cursor).value_or(Cursor{}).sequence;
     if (request.rewinds && committed_ && committed_->sequence < before) {

@@ -1,7 +1,7 @@
 // The client side of a named reader, for both folders and feeds. The data folder stores the reader's committed cursor,
 // and retention keeps everything after it (docs/guides/retention.md). Use a Tailer to read the messages:
 //
-//     NamedReader named{source, "billing", Truth::name, warn};
+//     NamedReader named{source, "billing", Truth::name, warn, generation_after};
 //     named.fetch(wait);                           // repeat until true
 //     selection.resume(named.start());
 //     tailer.start(wait);                          // repeat until true
@@ -36,11 +36,17 @@ enum class Truth {
 class NamedReader {
 public:
     using Warn = std::function<void(const std::string&)>;
+    using GenerationAfter = std::uint64_t (*)(std::uint64_t);
 
     /// @param source  must outlive this object, and may be shared with a Tailer
     /// @param warn  is told whenever the name moves backward
-    NamedReader(MessageSource& source, std::string name, Truth truth, Warn warn)
-        : source_{source}, name_{std::move(name)}, truth_{truth}, warn_{std::move(warn)} {}
+    /// @param generation_after  chooses a higher generation than the given one, which no other reader is likely to choose
+    NamedReader(MessageSource& source, std::string name, Truth truth, Warn warn, GenerationAfter generation_after)
+        : source_{source},
+          name_{std::move(name)},
+          truth_{truth},
+          warn_{std::move(warn)},
+          generation_after_{generation_after} {}
 
     [[nodiscard]] const std::string& name() const { return name_; }
     /// Returns the last known committed cursor, or nullopt if the name does not exist or has not been fetched.
@@ -74,6 +80,7 @@ private:
     std::string name_;
     Truth truth_;
     Warn warn_;
+    GenerationAfter generation_after_;
     bool has_fetched_ = false;
     std::uint64_t generation_ = 0;  ///< 0 until a node has named the name's own
     std::optional<Cursor> told_;    ///< the last cursor whose commit was answered

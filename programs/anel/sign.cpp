@@ -5,6 +5,7 @@
 #include <memory>
 #include <print>
 
+#include "client/src/clock.hpp"
 #include "common/base/print_error.hpp"
 #include "common/files/io/durable_file.hpp"
 #include "common/files/users/privilege.hpp"
@@ -91,7 +92,7 @@ public:
           chosen_{chosen},
           signer_{signer},
           named_{*chosen.source, flags.reader, Truth::reader,
-                 [](const std::string& text) { print_error("anel sign: {}\n", text); }} {}
+                 [](const std::string& text) { print_error("anel sign: {}\n", text); }, client::generation_after} {}
 
     int run() {
         catch_signals();

@@ -6,7 +6,7 @@ from tests import lint
 
 LIST = pathlib.Path(__file__).with_suffix(".txt")
 COMMIT = "721917b1"
-LINES_MAX = 1341  # this is all that a shallow checkout can check; lower it when the list shrinks
+LINES_MAX = 1325  # this is all that a shallow checkout can check; lower it when the list shrinks
 
 
 def read() -> dict[str, str]:

@@ -2,6 +2,7 @@
 
 #include <format>
 
+#include "client/src/clock.hpp"
 #include "common/os/clock.hpp"
 #include "programs/anel/read/stopping.hpp"
 
@@ -17,7 +18,8 @@ SavedPosition::SavedPosition(ReadOptions& options, NamedReader::Warn warn)
       file_{options.cursor_file ? &*options.cursor_file : nullptr},
       warn_{std::move(warn)},
       only_looks_{options.only_counts_backlog()} {
-    if (!options.reader.empty()) named_.emplace(source_, options.reader, options.truth, warn_);
+    if (!options.reader.empty())
+        named_.emplace(source_, options.reader, options.truth, warn_, client::generation_after);
 }
 
 ReadResult<void> SavedPosition::resume(Selection& selection) {

@@ -120,7 +120,7 @@ BOOST_AUTO_TEST_CASE(each_moment_is_in_its_own_period_and_has_the_offset_of_the_
     for (const auto* text :
          {"", "26", "2026-13", "2026-02-30", "2026-12-26 24", "2026-12-26 14:00", "2026-12-26T09-12", "12/2026", "now"})
         BOOST_TEST(!parse_period(text, boxing_day_noon), text);
-    BOOST_TEST(choose_period({.during = "1969"}).value().until == 1);
+    BOOST_TEST(choose_period({.during = "1968"}).value().until == 1);
     for (const auto* text : {"", "x", "0 5", "0 5 1 5 2", "0 -5 1", "999999", "0 5 1 x"})
         BOOST_TEST(!TimeZone::parse(text), text);
 }

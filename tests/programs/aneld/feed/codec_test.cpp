@@ -124,8 +124,9 @@ BOOST_AUTO_TEST_CASE(response_fields_from_a_newer_release_are_ignored) {
     without_count[0] = static_cast<char>(without_count[0] + 2);
     BOOST_TEST((decode_feed_answer(as_bytes(without_count)).value() == FeedAnswer{bounds}));
     bounds.count = 5;
-    for (const FeedAnswer& answer : {FeedAnswer{batch}, FeedAnswer{bounds}, FeedAnswer{CommittedCursor{}},
-                                     FeedAnswer{ReadError{ReadFault::removed, "why", {3}}}}) {
+    for (const FeedAnswer& answer :
+         {FeedAnswer{batch}, FeedAnswer{bounds}, FeedAnswer{CommittedCursor{.cursor = {}, .generation = 3}},
+          FeedAnswer{ReadError{ReadFault::removed, "why", {3}}}}) {
         auto frame = std::string{as_text(encode(answer))} + "\x07\x81\xa1x\x92\xc0\xc3";  // 7, {"x": [nil, true]}
         frame[0] = static_cast<char>(frame[0] + 2);
         BOOST_TEST((decode_feed_answer(as_bytes(frame)).value() == answer));
