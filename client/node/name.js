@@ -187,7 +187,7 @@ export class Name {
       return link.ask(["commit", this.#name, cursor, make, rewind, ...(own ? [own] : [])], "committed");
     });
     // A node of 3.0 has no generations, but still shows if the name is ahead.
-    const mayLead = generation === undefined && !this.#follows && this.#told && ledgerOf(committed) === ledgerOf(this.#committed);
+    const mayLead = !this.#follows && this.#told && ledgerOf(committed) === ledgerOf(this.#committed);
     const isAhead = mayLead && sequenceOf(committed) > Math.max(sequenceOf(this.#committed), sequenceOf(cursor));
     if (isAhead || (own && generation > own)) {
       const text = `another reader has taken over the name ${this.#name}, so a restart of either one may skip messages`;

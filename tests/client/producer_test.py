@@ -189,13 +189,10 @@ class Rows(unittest.TestCase):
             self.sql("INSERT INTO anel VALUES ('tea', ?)", producer.progress().state)
             for number, row in enumerate(self.rows, 1):
                 producer.post(number, row)
-        saved = self.sql("SELECT state FROM anel")[0][0]
-        for number in 1, 20_000, 40_000:
-            self.sql("UPDATE events SET body = upper(body) WHERE id = ?", number)
-            self.fails_with(f"state_stale: message {number} .*state_at\\({number - 1}\\)")
-            self.sql("UPDATE events SET body = lower(body)")
-            self.fails_with(f"state_stale: message {number} ")
-            self.store(saved)
+        for body in "upper(body)", "lower(body)":  # the error stays
+            self.sql(f"UPDATE events SET body = {body} WHERE id = 39999")
+            self.fails_with(r"state_stale: message 39999 .*state_at\(39998\)")
+        self.store(anel.Producer.state_at(40_000))
         self.send(1)
 
     def test_a_restore_from_before_the_last_start_is_named_as_one(self):

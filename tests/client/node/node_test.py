@@ -248,9 +248,9 @@ class Module(unittest.TestCase):
         self.assert_fails("read()", "other_ledger")
         ring.nodes[1].kill()
         self.assertEqual(self.js("asIfBusy(client.send('new'))"), {"sequence": 3})
-        self.assertIn("(sequence 2) are no longer in the ledger", self.js("warnings.join()"))
+        self.assertIn("sequence 2 is no longer in the ledger, and earlier ones may be gone too", self.js("warnings.join()"))
         self.js("send('later')")
-        self.assertEqual(self.assert_fails("client.close()", "other_history")["lost"], {"first": 2, "last": 2})
+        self.assertEqual(self.assert_fails("client.close()", "other_history")["lost"], {"first": None, "last": 2})
         self.assertEqual(ring.output().messages, [b"kept", b"other", b"new", b"later"])
 
     def test_a_restore_is_reported_to_a_client_whose_messages_all_have_keys(self):

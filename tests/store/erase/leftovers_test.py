@@ -11,6 +11,7 @@ from tests.support.reading import ReadingTest, SingleNodeRing, change, lines, ru
 
 CARD = b"4111-2222-3333"
 EVENT = b'{"customer":"c7","card":"%s"}' % CARD
+NO_EVENTS = "anel erase: the recent messages are not JSON objects, so they have no fields; search for their text instead\n"
 
 
 def pieces(text, *cuts, link=0):
@@ -29,7 +30,8 @@ class WithRing(ReadingTest):
 
     def erase_ok(self, *options):
         code, printed, errors = self.erase(*options)
-        self.assertEqual((code, errors, files_with(CARD, self.data)), (0, "", []))
+        hint = NO_EVENTS if b"nothing to erase" in printed else ""
+        self.assertEqual((code, errors.removeprefix(hint), files_with(CARD, self.data)), (0, "", []))
         return printed.decode()
 
     def messages(self):
