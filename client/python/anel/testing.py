@@ -47,7 +47,8 @@ def ring(nodes: int = 1, **settings: object) -> Iterator[Ring]:
     for program in "aneld", "anel":
         if not shutil.which(program):
             raise RuntimeError(f"{program} is not on the PATH; the Python package does not contain it, so install Anel's programs")
-    flags = [f"--{name.replace('_', '-')}={value}" for name, value in {"log": "error", **settings}.items()]
+    settings.setdefault("log", "error")
+    flags = [f"--{name.replace('_', '-')}={value}" for name, value in settings.items()]
     for _ in range(START_ATTEMPTS):
         with ExitStack() as cleanup:
             top = Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="anel-")))
